@@ -58,11 +58,12 @@ endforeach()
 # A program with sanitizers does not bear the library that fakes its clock.
 if(NOT COLUMBA_SANITIZE)
     columba_cluster_test(clocks LABELS heavy)
+    columba_cluster_test(comeback LABELS heavy)
     columba_cluster_test(device_chat LABELS heavy) # nor can Python load such a library
     columba_cluster_test(faults LABELS heavy)
     columba_cluster_test(on_call LABELS slow TIMEOUT 1200)
     columba_cluster_test(recovery LABELS heavy)
-    columba_cluster_test(recovery_model LABELS heavy)
+    columba_cluster_test(recovery_model LABELS heavy TIMEOUT 1200)
     columba_cluster_test(released_program LABELS heavy)
     columba_cluster_test(released_libraries SCRIPT released_program ARGUMENTS 75909997 2f8899fc 1432f11c
         LABELS heavy TIMEOUT 1800)

@@ -4,7 +4,9 @@ import ctypes
 import itertools
 import json
 import os
+import shutil
 import sqlite3
+import subprocess
 import time
 from collections.abc import Callable
 from contextlib import closing
@@ -29,6 +31,23 @@ def until(get: Callable[[], object], expected: object = True) -> None:
         for device in running:
             device.lib.columba_bridge_dispatch(device.handle, 0)
             device.take()
+
+
+def outlast_log(*users: str) -> None:
+    """Returns when the users' logs have lost all events. A node trims none in its first minute."""
+    def columba(*words: str) -> str:
+        return subprocess.check_output(["columba", "--timeout", "60000", *words], text=True)
+
+    def loses_marker() -> bool:
+        columba("sync", "probe", "--device", "phone")
+        columba("send", "--from", "host", "--to-user", "probe", "marker")
+        for user in (*users, "probe"):
+            columba("inbox", user)  # events enter a log, and begin to age, when it is read
+        end = time.monotonic() + 10
+        until(lambda: time.monotonic() > end)
+        return "marker" not in columba("--format", "json", "sync", "probe", "--device", "phone")
+
+    assert any(loses_marker() for _ in range(30)), "the log is never trimmed"
 
 
 class Device:
@@ -56,6 +75,20 @@ class Device:
         running.remove(self)
         self.lib.columba_bridge_close(self.handle)
 
+    def copy(self) -> Path:
+        """Restarts the device, and in between copies its files."""
+        self.close()
+        copy = self.folder.with_name(f"copy{next(ids)}")
+        shutil.copytree(self.folder, copy)
+        self.open()
+        return copy
+
+    def restore(self, copy: Path) -> None:
+        """Opens a closed device from a copy."""
+        shutil.rmtree(self.folder)
+        shutil.copytree(copy, self.folder)
+        self.open()
+
     def take(self) -> None:
         while text := self.lib.columba_bridge_next(self.handle):
             output = json.loads(text)
@@ -70,10 +103,13 @@ class Device:
                 raise CallError(method, error)
         return response.get("result")
 
-    def once(self, method: str, arguments: object) -> Any:
+    def once(self, method: str, arguments: object,
+             meanwhile: Callable[[], object] = lambda: None) -> Any:
         call = next(ids)
         self.lib.columba_bridge_call(self.handle, call, method.encode(),
                                      json.dumps(arguments).encode(), None, 0)
+        self.lib.columba_bridge_dispatch(self.handle, 0)
+        meanwhile()
         self.take()
         until(lambda: call in self.responses)
         return self.responses.pop(call)

@@ -1,24 +1,17 @@
 """recovery_model.py BRIDGE RELEASED_BRIDGE FOLDER CLUSTER SEED STEPS: see recovery_model."""
 
-import os
 import random
 import subprocess
 import sys
 from dataclasses import dataclass, field
+from functools import partial
 
-from bridge_device import Device
+from bridge_device import Device, outlast_log, until
 
 BRIDGE, RELEASED, WORK, CLUSTER = sys.argv[1:5]
 SEED, STEPS = map(int, sys.argv[5:])
-# The release runs without what it lacks, so that it gets as far as the verdict.
-IS_RELEASE = os.path.samefile(BRIDGE, RELEASED)
-ENCRYPTED = {} if IS_RELEASE else {"encryption": "encrypted"}
-
-
-def succeeds(caller: Device, method: str, **arguments: object) -> bool:
-    error = caller.error_of(method, **arguments)
-    assert IS_RELEASE or not error, f"{method}: {error}"
-    return not error
+# SWITCH: whether a member who joined after a message must be unable to read its edit.
+EDITS_EXCLUDE_NEWCOMERS = False
 
 
 @dataclass
@@ -29,6 +22,10 @@ class User:
     # What was sent to the user, as (conversation, text).
     expected: set[tuple[str, str]] = field(default_factory=set)
     deleted: set[tuple[str, str]] = field(default_factory=set)
+    # What the user need not read, but may: texts that were replaced or deleted in their absence.
+    allowed: set[tuple[str, str]] = field(default_factory=set)
+    # Linked, but closed.
+    away: list[Device] = field(default_factory=list)
 
 
 class Model:
@@ -40,6 +37,7 @@ class Model:
         self.dead_node = ""
         self.groups: dict[str, list[User]] = {}
         self.host_messages: list[tuple[str, str, int]] = []
+        self.editable: list[tuple[Device, str, str, int]] = []
         # The host is in every group, and stays on the released library.
         self.host = Device(RELEASED, WORK, "host")
         self.users = [User(name) for name in ("ann", "ben", "cat")]
@@ -64,12 +62,15 @@ class Model:
         print(f"  {text} in {group}, to", *(member.name for member in self.groups[group]))
         for member in self.groups[group]:
             member.expected.add((group, text))
+            member.allowed.add((group, text))
 
     def say(self, device: Device, group: str) -> None:
         text = self.text()
         number = device.say(group, text)
         if device is self.host:
             self.host_messages.append((group, text, number))
+        else:
+            self.editable.append((device, group, text, number))
         self.expect(group, text)
 
     def create(self, user: User) -> None:
@@ -79,7 +80,8 @@ class Model:
         self.groups[name] = [each for each in self.users
                              if each is user or self.random.random() < 0.7]
         members = ["host", *(each.name for each in self.groups[name])]
-        user.devices[0]("createConversation", conversation=name, members=members, **ENCRYPTED)
+        user.devices[0]("createConversation", conversation=name, members=members,
+                        encryption="encrypted")
         self.say(self.writer(user), name)
 
     def write(self, user: User) -> None:
@@ -89,7 +91,10 @@ class Model:
     def change(self, user: User) -> None:
         if group := self.group_of(user):
             device = self.writer(user)
-            number = device.say(group, self.text())
+            first = self.text()
+            number = device.say(group, first)
+            for member in self.groups[group]:
+                member.allowed.add((group, first))
             if self.random.random() < 0.5:
                 device("delete", number=number)
             else:
@@ -97,6 +102,24 @@ class Model:
                 device("edit", number=number, text=text)
                 self.expect(group, text)
             device("flush")
+
+    def edit_older(self, _: User) -> None:
+        senders = {device for user in self.users for device in user.devices}
+        messages = [each for each in self.editable if each[0] in senders
+                    and each[0].user in {member.name for member in self.groups[each[1]]}]
+        if not messages:
+            return
+        device, group, old, number = message = self.random.choice(messages)
+        self.editable.remove(message)
+        text = self.text()
+        device("edit", number=number, text=text)
+        device("flush")
+        print(f"  {old} in {group} becomes {text}")
+        for member in self.groups[group]:
+            if (group, old) in member.expected:
+                member.expected ^= {(group, old), (group, text)}
+            if (group, old) in member.allowed or not EDITS_EXCLUDE_NEWCOMERS:
+                member.allowed.add((group, text))
 
     def delete_older(self, _: User) -> None:
         """By the host, because the signature of a device that is removed later does not count."""
@@ -116,7 +139,10 @@ class Model:
         if group and user.devices:
             device = user.devices[-1]
             device.error_of("allowPlain", conversation=group, allowed=True)
-            device.error_of("send", to=group, text=f"plain {self.text()}")
+            text = f"plain {self.text()}"
+            for member in self.groups[group]:
+                member.allowed.add((group, text))
+            device.error_of("send", to=group, text=text)
             device("flush")
             device.error_of("allowPlain", conversation=group, allowed=False)
 
@@ -146,8 +172,7 @@ class Model:
             device = Device(BRIDGE, WORK, user.name)
             sponsor.link(device)
             user.devices.append(device)
-            if succeeds(sponsor, "shareArchive", device=device.name):
-                device("joinArchive")
+            sponsor.share(device)
 
     def unlink(self, user: User) -> None:
         if len(user.devices) > 1:
@@ -164,10 +189,51 @@ class Model:
     def lose(self, user: User) -> None:
         while user.devices:
             user.devices.pop().close()
+        user.away.clear()
+
+    def go_away(self, user: User) -> None:
+        if user.devices:
+            user.away.append(user.devices.pop(self.random.randrange(len(user.devices))))
+            user.away[-1].close()
+
+    def come_back(self, user: User) -> None:
+        if user.away:
+            self.write(user)
+            outlast_log(user.name)
+            self.reopen(user)
+
+    def reopen(self, user: User) -> None:
+        while user.away:
+            user.devices.append(user.away.pop())
+            user.devices[-1].open()
+
+    def return_from_copy(self, user: User) -> None:
+        """The device breaks after it has committed, written and saved."""
+        if not user.devices:
+            return
+        device = user.devices[0]
+        copy = device.copy()
+        self.create(user)
+        self.write(user)
+        until(partial(self.lacks, user, device), set())
+        device("syncArchive")
+        device.close()
+        # A local message number means nothing to the copy.
+        self.editable = [each for each in self.editable if each[0] is not device]
+        device.restore(copy)
+        self.say(device, f"group{len(self.groups) - 1}")
+
+    def replace_key(self, user: User) -> None:
+        """Only the new key is kept, so the device first has to have everything."""
+        if user.devices:
+            device = self.random.choice(user.devices)
+            until(partial(self.lacks, user, device), set())
+            user.key = device("createArchive")["recoveryKey"]
 
     def recover(self, user: User) -> None:
         if user.devices:
             return
+        user.away.clear()
         device = Device(BRIDGE, WORK, user.name)
         calls = [("joinArchive", {"recoveryKey": user.key}), ("resetDevices", {})]
         for method, arguments in self.random.sample(calls, 2):
@@ -177,11 +243,11 @@ class Model:
 
     def sync(self, user: User) -> None:
         for device in user.devices:
-            succeeds(device, "syncArchive")
+            device("syncArchive")
 
     def forget_key(self, user: User) -> None:
         for device in user.devices:
-            succeeds(device, "forgetArchiveKey")
+            device("forgetArchiveKey")
 
     def pass_day(self, user: User) -> None:
         self.sync(user)
@@ -189,10 +255,14 @@ class Model:
             device.age()
         self.sync(user)
 
-    def kill_or_start(self, _: User) -> None:
+    def kill_or_start(self, user: User) -> None:
         node = self.dead_node or self.random.choice("123")
         verb = "start" if self.dead_node else "kill"
-        subprocess.run([CLUSTER, verb, node], check=True, stdout=subprocess.DEVNULL)
+        act = partial(subprocess.run, [CLUSTER, verb, node], check=True, stdout=subprocess.DEVNULL)
+        if user.devices:
+            user.devices[0].once("syncArchive", {}, meanwhile=act)
+        else:
+            act()
         self.dead_node = "" if self.dead_node else node
 
     def users_for(self, action: str) -> list[User]:
@@ -202,7 +272,9 @@ class Model:
             memberships = [user in members for members in self.groups.values()]
             return {"join": not all(memberships), "leave": count > 0 and any(memberships),
                     "remove": any(memberships), "link": 0 < count < 3, "unlink": count > 1,
-                    "sign_out": count > 0, "lose": count > 0,
+                    "sign_out": count > 0, "lose": count > 0, "go_away": count > 0,
+                    "come_back": bool(user.away), "return_from_copy": count > 0,
+                    "replace_key": count > 0,
                     "recover": count == 0}.get(action, True)
         return [user for user in self.users if applies(user)]
 
@@ -210,6 +282,8 @@ class Model:
         """Deals from a deck, so that even a short run has every action."""
         deck = [self.create, self.write_plain, self.leave, self.sign_out, self.lose, self.sync,
                 self.forget_key, self.kill_or_start, self.delete_older, self.remove,
+                self.come_back, self.return_from_copy, self.replace_key,
+                *[self.go_away, self.edit_older] * 2,
                 *[self.join, self.unlink, self.change, self.pass_day] * 2,
                 *[self.link, self.recover] * 4, *[self.write] * 8]
         actions = []
@@ -220,19 +294,43 @@ class Model:
             print(f"{self.step}: {action.__name__} {user.name} ({len(user.devices)} devices)")
             action(user)
 
+    def read_by(self, user: User, device: Device) -> set[tuple[str, str]]:
+        read = {(group, text) for group in self.groups for text in device.texts(group)}
+        assert read <= user.allowed, f"{user.name} must not read {read - user.allowed}"
+        return read
+
+    def lacks(self, user: User, device: Device) -> set[tuple[str, str]]:
+        return user.expected - self.read_by(user, device)
+
+    def check_devices(self) -> None:
+        """Every device misses a message for longer than the log is kept."""
+        for user in self.users:
+            while user.devices:
+                self.go_away(user)
+        for group in self.groups:
+            self.say(self.host, group)
+        outlast_log(*(user.name for user in self.users))
+        for user in self.users:
+            self.reopen(user)
+        for user in self.users:
+            for device in user.devices:
+                until(partial(self.lacks, user, device), set())
+                device("syncArchive")
+
     def missing(self, user: User) -> list[tuple[str, str]]:
         self.lose(user)
         self.delete_older(user)
         self.write(user)
         device = Device(BRIDGE, WORK, user.name)
         device("joinArchive", recoveryKey=user.key)
-        read = {(group, text) for group in self.groups for text in device.texts(group)}
+        read = self.read_by(user, device)
         print(f"{user.name} reads {len(user.expected & read)} of {len(user.expected)} messages")
-        assert IS_RELEASE or not user.deleted & read, f"deleted, but read: {user.deleted & read}"
+        assert not user.deleted & read, f"deleted, but read: {user.deleted & read}"
         return sorted(user.expected - read)
 
 
 model = Model()
 model.run()
+model.check_devices()
 lost = {user.name: missing for user in model.users if (missing := model.missing(user))}
 assert not lost, f"seed {SEED}: the recovery key does not restore {lost}"
