@@ -6,21 +6,18 @@
  * something to do. How far a run has got is in the file (archive_file.h), and every step can be
  * repeated, so a run may be dropped at any moment: a call does that to one that nobody waits for.
  */
-#include <sodium.h>
-#include <stdio.h>
 #include <stdlib.h>
 
 #include "client/secure/job.h"
-#include "client/store/archive/archive_run.h"
+#include "client/store/archive/archive_key.h"
 
 #define TABLE "mls history"
 #define FORMAT "2"
 /* While all entries have the first entry key, every release can read and write the archive. */
 #define FORMAT_UNROTATED "1"
 #define HEAD "" /* its one zero byte comes before all places */
-/* A run asks for the head and the user's devices: not for every message. */
-#define LOOK_FIRST_MS 1000u
-#define LOOK_EACH_MS 10000u
+/* An idle store learns this late that another device has replaced or deleted the archive. */
+#define HEAD_EACH_MS (15u * 60u * 1000u)
 
 /* ERR_CORRUPT: more than two columns take. No row can use up the arena, and so stop a load. */
 static enum columba_error value_take(const struct columba_row *row, struct arena *arena,
@@ -45,174 +42,7 @@ static enum columba_error value_take(const struct columba_row *row, struct arena
     return COLUMBA_OK;
 }
 
-/* ---- steps: the key ---- */
-
-static void key_read(struct archive *archive)
-{
-    bool has_key = archive_file_keys(run_file_begin(archive, DATABASE_READ), &archive->run.keys);
-    if (!run_file_end(archive)) {
-        return;
-    }
-    if (has_key) {
-        run_next(archive);
-    } else {
-        run_fail(archive, ERR_NOT_FOUND, "this device has no archive: create or join one");
-    }
-}
-
-static void key_parse(struct archive *archive, const char *text)
-{
-    if (recovery_key_from_text(text, &archive->run.keys.recovery)) {
-        archive_keys_derive(&archive->run.keys);
-        run_next(archive);
-    } else {
-        run_fail(archive, ERR_INVALID, "not a recovery key: expected 64 digits, 0-9 and a-f");
-    }
-}
-
-static void key_made(struct archive *archive, const struct columba_future *answer)
-{
-    recovery_key_make(answer->stamp, &archive->run.keys.recovery);
-    archive_keys_derive(&archive->run.keys);
-    run_next(archive);
-}
-
-static void key_make(struct archive *archive)
-{
-    run_ask(archive, handover_generation(archive->store->secure, &archive->run.call), key_made);
-}
-
-static void key_taken(struct archive *archive, const struct columba_future *answer)
-{
-    struct shared_keys *shared = &archive->run.keys.shared;
-    const size_t digits = strlen(answer->secret);
-    if (digits == 2 * sizeof(*shared) &&
-        sodium_hex2bin((uint8_t *)shared, sizeof(*shared), answer->secret, digits, NULL, NULL,
-                       NULL) == 0) {
-        run_next(archive);
-    } else {
-        key_parse(archive, answer->secret);
-    }
-}
-
-static void key_take(struct archive *archive)
-{
-    run_ask(archive, handover_take(archive->store->secure, &archive->run.call), key_taken);
-}
-
-static void key_give(struct archive *archive)
-{
-    struct run *run = &archive->run;
-    char text[2 * sizeof(run->keys.shared) + 1];
-    _Static_assert(sizeof(text) <= HANDOVER_MAX_BYTES, "the keys are handed over whole");
-    if (archive_keys_have_recovery(&run->keys)) {
-        recovery_key_to_text(&run->keys.recovery, text);
-    } else {
-        sodium_bin2hex(text, sizeof(text), (const uint8_t *)&run->keys.shared,
-                       sizeof(run->keys.shared));
-    }
-    run_ask(archive, handover_give(archive->store->secure, run->devices.name, text, &run->call),
-            run_resume);
-    sodium_memzero(text, sizeof(text));
-}
-
-/* Else the device would stop saving to the archive in use, and forget its key. */
-static void key_weigh(struct archive *archive, bool takes_equal)
-{
-    const struct archive_keys *given = &archive->run.keys;
-    struct archive_keys ours;
-    bool is_refused = archive_file_keys(run_file_begin(archive, DATABASE_READ), &ours) &&
-                      sodium_memcmp(&ours.shared, &given->shared, sizeof(ours.shared)) != 0 &&
-                      (archive_keys_generation(&ours) == archive_keys_generation(given)
-                           ? !takes_equal
-                           : archive_keys_generation(&ours) > archive_keys_generation(given));
-    sodium_memzero(&ours, sizeof(ours));
-    if (!run_file_end(archive)) {
-        return;
-    }
-    if (is_refused) {
-        run_fail(
-            archive, ERR_IN_USE,
-            "this device has another archive, whose key it would lose: load this one on a device "
-            "that has none, or delete this device's archive first");
-    } else {
-        run_next(archive);
-    }
-}
-
-static void key_compare(struct archive *archive)
-{
-    key_weigh(archive, false);
-}
-
-/* The nodes may show what was shared before a device was put out. */
-static void shared_compare(struct archive *archive)
-{
-    key_weigh(archive, true);
-}
-
-/* `change`: a function of escrow.h. False: the run has failed. */
-static bool escrow_apply(struct archive *archive,
-                         enum columba_error (*change)(struct device *, const struct escrow *))
-{
-    struct device *device = archive->store->secure->device;
-    const enum columba_error error = change(device, &archive->run.keys.shared.escrow);
-    if (error != COLUMBA_OK) {
-        run_fail(archive, error, device->database.text);
-    }
-    return error == COLUMBA_OK;
-}
-
-/* A new archive is loaded like any other, which finds nothing. */
-static void key_adopt(struct archive *archive, enum archive_trust trust, bool recovers)
-{
-    struct database *database = run_file_begin(archive, DATABASE_MAKE_SURE);
-    archive_file_adopt(database, &archive->run.keys);
-    archive_file_trust_raise(database, trust);
-    archive_file_load_begin(database);
-    if (recovers) {
-        archive_file_recovery_set(database, RECOVERY_BEGUN);
-    }
-    if (!run_file_end(archive)) {
-        return;
-    }
-    memset(archive->published, 0, sizeof(archive->published));
-    alarm_set(archive->store->client, &archive->alarm, LOOK_FIRST_MS);
-    if (escrow_apply(archive, trust == TRUST_GRANTED ? escrow_set : escrow_unset_other)) {
-        run_next(archive);
-    }
-}
-
-static void key_keep(struct archive *archive)
-{
-    key_adopt(archive, TRUST_JOINED, false);
-}
-
-static void key_keep_new(struct archive *archive)
-{
-    key_adopt(archive, TRUST_GRANTED, false);
-}
-
-static void key_keep_to_recover(struct archive *archive)
-{
-    key_adopt(archive, TRUST_JOINED, true);
-}
-
-static void key_forget(struct archive *archive)
-{
-    archive_file_forget(run_file_begin(archive, DATABASE_MAKE_SURE), &archive->run.keys);
-    if (run_file_end(archive)) {
-        run_next(archive);
-    }
-}
-
-static void recovery_key_erase(struct archive *archive)
-{
-    archive_file_forget_key(run_file_begin(archive, DATABASE_MAKE_SURE), &archive->run.keys);
-    if (run_file_end(archive)) {
-        run_next(archive);
-    }
-}
+/* ---- steps: entry keys and devices ---- */
 
 static void keys_fetch(struct archive *archive)
 {
@@ -319,9 +149,41 @@ static void snapshots_add(struct archive *archive)
     }
 }
 
+/* The old snapshots open what a gap has kept from the archive so far. */
 static void snapshots_renew(struct archive *archive)
 {
-    run_ask(archive, escrow_update(archive->store->secure, true, &archive->run.call), run_resume);
+    archive->head_due_ms = library_now(archive->store->client) + HEAD_EACH_MS;
+    const bool has_gap = archive_file_last_checkpoint(run_file_begin(archive, DATABASE_READ)) > 0;
+    if (run_file_end(archive)) {
+        run_ask(archive, escrow_update(archive->store->secure, !has_gap, &archive->run.call),
+                run_resume);
+    }
+}
+
+/* An old copy lacks what the device had saved, and must not save over it. With the recovery key,
+ * it also opens what was sent for the secrets that it has lost. */
+static void copy_told(struct archive *archive, const struct columba_future *answer)
+{
+    (void)answer;
+    if (!run_origin_read(archive)) {
+        return;
+    }
+    if (archive->run.origin == ESCROW_RESTARTING) {
+        struct database *database = run_file_begin(archive, DATABASE_MAKE_SURE);
+        archive_file_load_again(database);
+        if (archive_keys_have_recovery(&archive->run.keys)) {
+            archive_file_recovery_set(database, RECOVERY_BEGUN);
+        }
+        if (!run_file_end(archive)) {
+            return;
+        }
+    }
+    run_next(archive);
+}
+
+static void copy_check(struct archive *archive)
+{
+    run_ask(archive, escrow_check(archive->store->secure, &archive->run.call), copy_told);
 }
 
 static void snapshots_delete(struct archive *archive)
@@ -426,6 +288,10 @@ static void rows_delete(struct archive *archive)
 
 /* ---- steps: loading ---- */
 
+#define ALTERED_TEXT                                                                               \
+    "some messages in the archive were altered and were skipped; the rest were loaded. A device "  \
+    "that has them can create a new archive"
+
 static void load(struct archive *archive);
 
 /* Into the archive's arena, in the place of the one before. */
@@ -445,6 +311,21 @@ static enum columba_error entry_take(struct archive *archive, const struct colum
                               out_entry);
 }
 
+/* Inside a transaction. The store keeps no key of that archive, so only the run has the cursor. */
+static void foreign_loaded(struct archive *archive, struct slice next, uint64_t refused)
+{
+    struct run *run = &archive->run;
+    if (next.size > sizeof(run->cursor)) {
+        database_fail(&archive->store->database, ERR_CORRUPT, "its key in the archive is too long");
+        return;
+    }
+    if (next.size > 0) {
+        memcpy(run->cursor, next.data, next.size);
+    }
+    run->cursor_bytes = next.size;
+    run->refused += refused;
+}
+
 static void page_told(struct archive *archive, const struct columba_future *answer)
 {
     const struct columba_row_page *page = columba_future_rows(answer);
@@ -455,7 +336,7 @@ static void page_told(struct archive *archive, const struct columba_future *answ
         const struct columba_row *row = &page->rows[i];
         const enum columba_error error = entry_take(archive, row, &entry);
         if (error == COLUMBA_OK) {
-            archive_file_load(archive->store, &entry, &archive->arena);
+            archive_file_load(archive->store, &entry, archive->run.is_foreign, &archive->arena);
             loaded++;
         } else if (error == ERR_NO_MEMORY) {
             database_fail(database, error, error_text(error)); /* the page is asked for again */
@@ -466,7 +347,9 @@ static void page_told(struct archive *archive, const struct columba_future *answ
     /* Another device may begin to use a new entry key at any time. */
     const bool needs_keys = refused > 0 && !archive->run.has_fresh_keys;
     archive->run.has_fresh_keys = needs_keys;
-    if (!needs_keys) {
+    if (!needs_keys && archive->run.is_foreign) {
+        foreign_loaded(archive, slice_of(page->next, page->next_bytes), refused);
+    } else if (!needs_keys && !archive->run.is_load_outdated) {
         archive_file_loaded(database, slice_of(page->next, page->next_bytes), loaded, refused);
     }
     if (!run_file_end(archive)) {
@@ -475,6 +358,8 @@ static void page_told(struct archive *archive, const struct columba_future *answ
     store_changed(archive->store);
     if (needs_keys) {
         entry_keys_fetch(archive, load);
+    } else if (archive->run.is_foreign && archive->run.cursor_bytes == 0) {
+        run_next(archive);
     } else {
         load(archive);
     }
@@ -486,14 +371,18 @@ static void load(struct archive *archive)
     if (!run_file_end(archive)) {
         return;
     }
-    if (!state.is_loading) {
+    struct run *run = &archive->run;
+    if (!state.is_loading && !run->is_foreign) {
         run_next(archive);
         return;
     }
+    const struct slice cursor = run->is_foreign ? slice_of(run->cursor, run->cursor_bytes)
+                                                : slice_of(state.cursor, state.cursor_bytes);
+    run->is_load_outdated = false;
     struct columba_row_range range = run_range(archive, TABLE);
     range.limit = PAGE_ROWS;
-    range.cursor = state.cursor_bytes > 0 ? state.cursor : NULL;
-    range.cursor_bytes = state.cursor_bytes;
+    range.cursor = cursor.size > 0 ? cursor.data : NULL;
+    range.cursor_bytes = cursor.size;
     run_ask(archive, columba_row_scan(archive->store->client, &range, &archive->run.call),
             page_told);
 }
@@ -504,16 +393,18 @@ static void load_done(struct archive *archive)
     if (!run_file_end(archive)) {
         return;
     }
-    if (refused > 0) {
-        run_fail(archive, ERR_CORRUPT,
-                 "some messages in the archive were altered and were skipped; the rest were "
-                 "loaded. A device that has them can create a new archive");
+    if ((archive->run.is_foreign ? archive->run.refused : refused) > 0) {
+        run_fail(archive, ERR_CORRUPT, ALTERED_TEXT);
     } else {
         run_done(archive);
     }
 }
 
 /* ---- steps: saving ---- */
+
+#define TOO_LARGE_TEXT                                                                             \
+    "a message with its edit and reactions is too large for the archive and was skipped; the "     \
+    "rest were saved"
 
 static void save(struct archive *archive);
 
@@ -569,15 +460,14 @@ static void save(struct archive *archive)
     }
     run->saved = 0;
     if (run->too_large > 0) {
-        run_fail(archive, ERR_TOO_LARGE,
-                 "a message with its edit and reactions is too large for the archive and was "
-                 "skipped; the rest were saved");
+        run_fail(archive, ERR_TOO_LARGE, TOO_LARGE_TEXT);
     } else {
         run_next(archive);
     }
 }
 
-#define SAVING key_judge, entry_key_publish, head_raise, save
+#define OPENING key_read, key_follow, head_check, trust_check, copy_check, snapshots_add, load
+#define SAVING key_judge, successor_announce, entry_key_publish, head_raise, save
 #define CREATING key_make, head_put, key_keep_new, run_done
 
 /* During a recovery, `steps` take the place of the run's remaining ones. */
@@ -605,19 +495,29 @@ static void recovery_finish(struct archive *archive)
     recovery_branch(archive, steps);
 }
 
+/* The store keeps its own archive, and later saves there what the other one has added. */
+static void merge_branch(struct archive *archive)
+{
+    static const archive_step steps[] = {load, archive_recover_foreign, load_done};
+    if (archive->run.is_foreign) {
+        archive->run.steps = steps;
+    }
+    run_next(archive);
+}
+
 /* A key that is given takes the place of the first step. */
 static const archive_step creating[] = {recovery_finish, CREATING};
 static const archive_step joining[] = {key_take,    head_check,    shared_compare, key_keep,
                                        trust_check, snapshots_add, load,           load_done};
 static const archive_step recovering[] = {
-    NULL, head_check,      key_compare, key_keep_to_recover, trust_check, snapshots_add,
-    load, archive_recover, load_done};
-static const archive_step syncing[] = {key_read, head_check, trust_check,       snapshots_add,
-                                       load,     SAVING,     recovery_continue, snapshots_renew,
+    NULL,        head_check, key_compare,   merge_branch, key_keep_to_recover,
+    trust_check, copy_check, snapshots_add, load,         archive_recover,
+    load_done};
+static const archive_step syncing[] = {OPENING, SAVING, recovery_continue, snapshots_renew,
                                        run_done};
-static const archive_step sharing[] = {key_read,        head_check, trust_check,
-                                       snapshots_add,   SAVING,     keys_fetch,
-                                       entry_keys_give, key_give,   run_done};
+static const archive_step sharing[] = {OPENING,         SAVING,   keys_fetch,
+                                       entry_keys_give, key_give, run_done};
+static const archive_step catching_up[] = {archive_catch_up, run_done};
 static const archive_step forgetting[] = {key_read, recovery_key_erase, run_done};
 static const archive_step deleting[] = {key_read, snapshots_delete, rows_delete, key_forget,
                                         run_done};
@@ -642,17 +542,41 @@ static void archive_look(struct alarm *alarm)
 {
     struct archive *archive = container_of(alarm, struct archive, alarm);
     struct columba_store *store = archive->store;
-    const struct archive_state state = archive_file_state(run_file_begin(archive, DATABASE_READ));
-    if (database_end(&store->database) != COLUMBA_OK || state.has_key) {
+    struct database *database = run_file_begin(archive, DATABASE_READ);
+    const struct archive_state state = archive_file_state(database);
+    const bool has_gap = archive_file_last_checkpoint(database) > 0;
+    const bool has_successor = successor_is_due(database);
+    if (database_end(database) != COLUMBA_OK || state.has_key || has_gap) {
         alarm_set(store->client, alarm, LOOK_EACH_MS);
     }
+    if (archive->run.steps != NULL || !store->follower.is_complete || store->is_stopped) {
+        return;
+    }
+    const uint64_t now_ms = library_now(store->client);
     const bool has_work =
-        state.has_key && (state.recovery != RECOVERY_NONE || !has_caught_up(store, &state));
-    if (archive->run.steps == NULL && store->follower.is_complete && !store->is_stopped &&
-        has_work) {
+        state.has_key && (state.recovery != RECOVERY_NONE || has_successor ||
+                          now_ms >= archive->head_due_ms || !has_caught_up(store, &state));
+    archive->has_tried_catch_up = has_gap && !(has_work && archive->has_tried_catch_up);
+    if (archive->has_tried_catch_up) {
+        archive->run.steps = catching_up;
+        run_next(archive);
+    } else if (has_work) {
         archive->run.steps = syncing;
         run_next(archive);
     }
+}
+
+/* The user's other devices have saved what this one has missed, or has no key for. */
+void archive_note_gap(struct archive *archive)
+{
+    struct columba_store *store = archive->store;
+    if (store->secure == NULL) {
+        return;
+    }
+    archive_file_load_again(&store->database);
+    archive->run.is_load_outdated = true;
+    database_do_once(&store->database, "UPDATE conversation SET gathered_ms = 0 WHERE gathered_ms");
+    alarm_set(store->client, &archive->alarm, LOOK_FIRST_MS);
 }
 
 struct archive *archive_create(struct columba_store *store)
@@ -782,28 +706,6 @@ struct columba_future *columba_archive_share(struct columba_store *store, const 
     return call_end(future);
 }
 
-enum columba_error_code columba_archive_key(struct columba_store *store, char *out_key)
-{
-    struct archive_keys key;
-    if (store == NULL || out_key == NULL || !library_is_own(store->client)) {
-        return COLUMBA_ERROR_INVALID;
-    }
-    if (!archive_file_keys(run_file_begin(store->archive, DATABASE_READ), &key)) {
-        database_fail(&store->database, ERR_NOT_FOUND, "it has no archive: create or join one");
-    } else if (!archive_keys_have_recovery(&key)) {
-        database_fail(&store->database, ERR_NOT_FOUND,
-                      "it does not keep the recovery key: if that is lost, create a new archive");
-    }
-    enum columba_error error = database_end(&store->database);
-    if (error == COLUMBA_OK) {
-        recovery_key_to_text(&key.recovery, out_key);
-    }
-    snprintf(store->error, sizeof(store->error), "%.*s", (int)sizeof(store->error) - 1,
-             store->database.text);
-    sodium_memzero(&key, sizeof(key));
-    return (enum columba_error_code)error;
-}
-
 void columba_archive_status_get(struct columba_store *store,
                                 struct columba_archive_status *out_status)
 {
@@ -821,9 +723,14 @@ void columba_archive_status_get(struct columba_store *store,
                                                   .keeps_key = state.has_recovery_key,
                                                   .is_recovering = state.recovery != RECOVERY_NONE,
                                                   .is_key_exposed = state.is_exposed};
+    const bool has_gap = archive_file_last_checkpoint(database) > 0;
     if (database_end(database) != COLUMBA_OK) {
         error_fill(&out_status->error, database->error, "%s", database->text);
-    } else if (state.refused == 0 && !state.has_skipped) {
+    } else if (state.refused == 0 && !state.has_skipped && !has_gap) {
         out_status->is_current = has_caught_up(store, &state);
+    } else if (state.has_skipped && out_status->error.code == COLUMBA_ERROR_OK) {
+        error_fill(&out_status->error, ERR_TOO_LARGE, "%s", TOO_LARGE_TEXT);
+    } else if (state.refused > 0 && out_status->error.code == COLUMBA_ERROR_OK) {
+        error_fill(&out_status->error, ERR_CORRUPT, "%s", ALTERED_TEXT);
     }
 }

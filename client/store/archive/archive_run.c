@@ -1,5 +1,7 @@
 #include "client/store/archive/archive_run.h"
 
+#include "client/secure/job.h"
+
 void run_drop(struct archive *archive)
 {
     for (size_t i = 0; i < archive->run.asking_count; i++) {
@@ -47,6 +49,13 @@ void run_resume(struct archive *archive, const struct columba_future *answer)
     run_next(archive);
 }
 
+/* Of handover_take: nothing is there, nothing from a listed device, or this one is not listed. */
+static bool is_absence(enum columba_error_code code)
+{
+    return code == COLUMBA_ERROR_NOT_FOUND || code == COLUMBA_ERROR_WRONG_KEY ||
+           code == COLUMBA_ERROR_NOT_ALLOWED;
+}
+
 static void answered(struct columba_future *answer, void *user)
 {
     struct archive *archive = user;
@@ -61,6 +70,8 @@ static void answered(struct columba_future *answer, void *user)
     run->too_large += is_skipped;
     is_skipped |= run->round.survives_error;
     run->round.survives_error = false;
+    is_skipped |= run->expects_absence && is_absence(answer->error.code);
+    run->expects_absence = false;
     if (answer->client == NULL) {
         /* The client was destroyed, and all futures have ended. */
     } else if (answer->error.code != COLUMBA_ERROR_OK && !is_skipped) {
@@ -97,6 +108,16 @@ bool run_file_end(struct archive *archive)
         return false;
     }
     return true;
+}
+
+bool run_origin_read(struct archive *archive)
+{
+    struct device *device = archive->store->secure->device;
+    const enum columba_error error = escrow_origin_read(device, &archive->run.origin);
+    if (error != COLUMBA_OK) {
+        run_fail(archive, error, device->database.text);
+    }
+    return error == COLUMBA_OK;
 }
 
 /* ---- rows ---- */
