@@ -32,7 +32,7 @@ bool hints_are_held_back(const struct node *node)
 {
     struct core_counters counters;
     core_counters_get(node->core, &counters);
-    return counters.hints > 0 && core_hints_are_paused(node->core);
+    return counters.hints > 0 && node->are_hints_paused;
 }
 
 void hints_command(struct node *node, bool are_paused, bool gives_up)

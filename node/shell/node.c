@@ -404,6 +404,7 @@ static enum columba_error state_open(struct node *node, const struct node_option
         core_format_set(node->core, node->directory.formats.active);
     }
     if (node->core != NULL && options->handover != NULL && options->handover->are_hints_paused) {
+        node->are_hints_paused = true;
         hint_replay_pause(node->core);
     }
     /* A rebuild follows the recovery of a corrupt store, which loses rows. */

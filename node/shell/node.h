@@ -143,6 +143,7 @@ struct node {
     struct ring_watch ring;
     struct ring_proposal proposal;
     struct hints_told hints_told;
+    bool are_hints_paused; /* by an operator; a drain pauses the core's hints too */
     struct pusher pusher;
     struct erase_watch erase;
     struct checker checker;

@@ -29,5 +29,5 @@ void totals_hand_over(const struct node *node, struct handover *out_handover)
     out_handover->totals = totals_get(node);
     out_handover->totals.shell.damage = node->earlier.shell.damage; /* the store keeps its count */
     out_handover->latencies = node->latencies;
-    out_handover->are_hints_paused = core_hints_are_paused(node->core);
+    out_handover->are_hints_paused = node->are_hints_paused;
 }

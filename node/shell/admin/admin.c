@@ -144,6 +144,7 @@ static void hints_run(const struct call *call)
         return;
     }
     if (!lists) {
+        node->are_hints_paused = pauses || (gives_up && node->are_hints_paused);
         hints_command(node, pauses || (gives_up && core_hints_are_paused(node->core)), gives_up);
     }
     answer_json(node, call->request, hints_report(node));
