@@ -19,7 +19,8 @@ set(client_folders core runtime calls calls/login files ${host_${SYSTEM}} bridge
     secure/reports
     store store/archive store/chat store/database store/lists store/queue)
 list(TRANSFORM client_folders PREPEND client/)
-set(mls_folders base client/mls client/mls/crypto client/mls/group client/mls/tree client/mls/wire)
+set(mls_folders base base/clocks
+    client/mls client/mls/crypto client/mls/group client/mls/tree client/mls/wire)
 set(protocol_folders trust trust/noise proto ring)
 
 # columba_files(OUT FOLDER…): the library's C files in these folders.

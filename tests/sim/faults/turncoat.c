@@ -51,6 +51,7 @@ enum step {
     TYPE,
     READ_PRESENCE,
     READ_DEVICES,
+    SET_TOKEN,
     CLEAR_QUIZ,
     EXPORT_PROFILES,
     IMPORT_PROFILES,
@@ -281,6 +282,9 @@ static struct message request_of(struct turncoat *turncoat)
         return REQUEST(PRESENCE_READ, presence_read, newcomer);
     case READ_DEVICES:
         return REQUEST(DEVICES_READ, devices_read, .user = newcomer);
+    case SET_TOKEN:
+        return REQUEST(DEVICE_SET, device_set, slice_of_text("hermit"), slice_of_text("phone"),
+                       .push_token = slice_of_text(ON));
     case CLEAR_QUIZ:
         return REQUEST(CONVERSATION_CLEAR, conversation_clear, owner, conversation_id(QUIZ),
                        .up_to = turncoat->question);
