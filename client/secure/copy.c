@@ -42,6 +42,7 @@ static const struct {
     {"unvouched", "SELECT * FROM unvouched" OF_CONVERSATION},
     {"users", "SELECT * FROM users" OF_USERS},
     {"replaced", "SELECT * FROM replaced" OF_USERS},
+    {"arrivals", NULL},
     {"awaited", NULL},
     {"notices", NULL},
     {"refusals", NULL},

@@ -61,6 +61,7 @@
  *   setback.c    whether the nodes have lost commits, and giving them back
  *   enter.c      founding one, joining one, and coming back into one
  *   members.c    who can read
+ *   audience.c   whether all of them could read the message that is to be changed
  *   message.c    sending and reading
  *   moderators.c who may delete others' messages
  *   deletion.c   messages that were deleted
@@ -328,6 +329,8 @@ struct device {
     uint32_t retention_s; /* of the conversation, which is asked for before each text */
     bool has_news;        /* the group may have to change before a text is sealed */
 
+    task_step audience_allowed; /* audience.c */
+
     uint64_t unix_ms;    /* moves.c: the nodes' time at their last answer */
     bool awaits_nothing; /* withheld.c: the file need not be asked */
     uint64_t noticed;    /* known.c: notices up to this number were given out; 0: none */
@@ -402,6 +405,7 @@ struct device {
     bool has_too_many;    /* they are more than a group can have, or so the nodes say */
     size_t members_left;  /* that the nodes may still name */
     uint32_t member_pages;
+    uint64_t members_until_ms;
     struct columba_id last_member;
     task_step listed;
     bool may_be_invited; /* since it was looked for a welcome */
@@ -615,6 +619,9 @@ bool sealed_is(struct slice sealed, enum mls_content content);
 bool group_is_of(const struct mls_group *group, const struct id *conversation);
 /* A device, by its credential and its key. */
 bool group_has(const struct mls_group *group, struct slice credential, struct slice key);
+bool group_has_user(const struct mls_group *group, struct slice user);
+bool group_leaf_holds(const struct mls_group *group, uint32_t leaf,
+                      const struct mls_credential_view *member);
 
 /* What an application's text is sealed in: [form u8 = 4][kind u8], and a message's content
  * (proto/content.h), with all that it says beside its text; or that of its edit; or a reaction,
@@ -695,6 +702,8 @@ bool setback_is_checked(const struct device *device);
 
 /* Reads device->members, page by page. */
 void members_list(struct device *device, task_step listed);
+/* The same, without those who joined after that time. */
+void members_list_until(struct device *device, uint64_t unix_ms, task_step listed);
 /* Finds the conversation's group, and follows it to its end. Where there is none it is made, with
  * the devices of all members; where this device is in it and has lost it, it takes its own place
  * anew. Else device->group is none of ours. */

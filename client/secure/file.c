@@ -105,6 +105,14 @@ static const char *const migrations[] = {
            "ALTER TABLE packages ADD COLUMN is_escrowed INTEGER NOT NULL DEFAULT 0;"
            "CREATE TABLE snapshots (owner INTEGER PRIMARY KEY, sequence INTEGER NOT NULL,"
            " at_s INTEGER NOT NULL, newest BLOB)",
+    /* audience.c. `owner` is a group's number. `at_s` is when this device applied the commit. */
+    [16] = "ALTER TABLE texts ADD COLUMN owner INTEGER;"
+           "ALTER TABLE texts ADD COLUMN epoch INTEGER;"
+           "CREATE TABLE arrivals (owner INTEGER NOT NULL, user BLOB NOT NULL,"
+           " epoch INTEGER NOT NULL, at_s INTEGER NOT NULL, PRIMARY KEY (owner, user))"
+           " WITHOUT ROWID;"
+           "CREATE TRIGGER arrivals_gone AFTER DELETE ON groups BEGIN"
+           " DELETE FROM arrivals WHERE owner = old.number; END",
 };
 
 static const struct file_format format = {
@@ -334,24 +342,28 @@ static struct value seal_of(struct slice sealed, uint8_t *out)
 }
 
 /* Another's is given to the application at once. */
-static void text_keep(struct device *device, const struct task *task, struct slice sealed,
+static void text_keep(struct member_group *group, const struct task *task, struct slice sealed,
                       struct slice body, struct slice sender, uint32_t retention_s,
                       struct slice proof)
 {
+    struct device *device = group->device;
+    struct mls_message_view view;
+    const enum mls_error error = mls_peek(sealed, &view);
+    COLUMBA_ASSERT(error == MLS_OK);
     const struct message_history_row row = {
         .message = id_in(&task->message), .content = body, .lifetime_s = retention_s};
     uint8_t seal[SEAL_BYTES];
     database_do(&device->database,
                 "INSERT INTO texts (conversation, message, seal, body, sender, state, kind,"
-                " retention_s, over_s, proof)"
-                " VALUES (?1, ?2, ?3, ?4, ?5, length(?5) > 0, ?6, ?7, ?8, ?9)"
+                " retention_s, over_s, proof, owner, epoch)"
+                " VALUES (?1, ?2, ?3, ?4, ?5, length(?5) > 0, ?6, ?7, ?8, ?9, ?10, ?11)"
                 " ON CONFLICT DO NOTHING",
                 VALUES(of_id(&device->conversation),
                        of_bytes(slice_of(task->message.bytes, ID_BYTES)), seal_of(sealed, seal),
                        of_bytes(body), of_bytes(sender), of_number(task->kind),
                        of_number(retention_s),
                        of_number(task->kind == TEXT_MESSAGE ? call_expiry(&row) / 1000 : 0),
-                       of_bytes(proof)));
+                       of_bytes(proof), of_number((uint64_t)group->number), of_number(view.epoch)));
     envelope_keep(device, task, body);
 }
 
@@ -394,14 +406,14 @@ static bool records_attend(struct mls_storage *storage, const struct mls_outcome
     }
     if (outcome->call == MLS_CALL_ENCRYPT && task != NULL) {
         database_do(&device->database, "UPDATE owner SET uses = uses + 1", NO_VALUES);
-        text_keep(device, task, outcome->message, task->body, slice_of(NULL, 0), task->retention_s,
+        text_keep(group, task, outcome->message, task->body, slice_of(NULL, 0), task->retention_s,
                   slice_of(NULL, 0));
     }
     struct label label;
     if (outcome->call == MLS_CALL_PROCESS && task != NULL && message_fits(task, outcome->event) &&
         label_read(outcome->event->authenticated_data, &label)) {
         struct slice data = outcome->event->data;
-        text_keep(device, task, task->body,
+        text_keep(group, task, task->body,
                   slice_of(data.data + TEXT_HEAD_BYTES, data.size - TEXT_HEAD_BYTES),
                   outcome->event->credential.signature_key, label.retention_s,
                   proof_of(device, outcome));

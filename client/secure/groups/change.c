@@ -136,6 +136,27 @@ bool group_has(const struct mls_group *group, struct slice credential, struct sl
     return false;
 }
 
+bool group_leaf_holds(const struct mls_group *group, uint32_t leaf,
+                      const struct mls_credential_view *member)
+{
+    struct mls_credential_view present;
+    uint32_t found = leaf;
+    return mls_group_next_member(group, &found, &present) && found == leaf &&
+           slice_equal(present.signature_key, member->signature_key) &&
+           slice_equal(present.identity, member->identity);
+}
+
+bool group_has_user(const struct mls_group *group, struct slice user)
+{
+    struct mls_credential_view member;
+    for (uint32_t leaf = 0; mls_group_next_member(group, &leaf, &member); leaf++) {
+        if (slice_equal(credential_user(member.identity), user)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool group_supports(const struct mls_group *group, uint16_t extension)
 {
     struct mls_credential_view member;

@@ -30,7 +30,9 @@ static void page_told(struct device *device, const struct answer *answer)
     }
     device->members_left -= page->count;
     for (size_t i = 0; i < page->count; i++) {
-        names_add(device, &device->members, slice_of_text(page->members[i].name));
+        if (page->members[i].joined_at_ms <= device->members_until_ms) {
+            names_add(device, &device->members, slice_of_text(page->members[i].name));
+        }
         if (device->is_over) {
             return;
         }
@@ -55,6 +57,12 @@ static void members_ask(struct device *device, const struct columba_id *after)
 
 void members_list(struct device *device, task_step listed)
 {
+    members_list_until(device, UINT64_MAX, listed);
+}
+
+void members_list_until(struct device *device, uint64_t unix_ms, task_step listed)
+{
+    device->members_until_ms = unix_ms;
     device->listed = listed;
     device->member_pages = 0;
     device->members_left = GROUP_DEVICES_MAX;

@@ -56,6 +56,26 @@ static void growth_note(struct device *device)
     device->group->compare_again_s = 0;
 }
 
+/* For audience.c: the users that the commit brings. */
+static void arrivals_note(struct device *device, enum mls_staged_kind kind)
+{
+    const struct mls_group *group = device->group->mls;
+    struct mls_credential_view member;
+    if (device->group == device->draft) {
+        return; /* it has no earlier messages */
+    }
+    for (uint32_t leaf = 0; mls_group_next_staged_member(group, kind, &leaf, &member); leaf++) {
+        const struct slice user = credential_user(member.identity);
+        if (group_leaf_holds(group, leaf, &member) || group_has_user(group, user)) {
+            continue;
+        }
+        database_do(&device->database, "REPLACE INTO arrivals VALUES (?1, ?2, ?3, ?4)",
+                    VALUES(owner_of(device->group), of_bytes(user),
+                           of_number(mls_group_epoch(group) + 1),
+                           of_number(device->environment.now_s(NULL))));
+    }
+}
+
 /* A commit from outside removes nobody but its maker's former self. */
 static bool proposals_note(struct device *device, enum mls_staged_kind kind)
 {
@@ -76,6 +96,7 @@ static bool proposals_note(struct device *device, enum mls_staged_kind kind)
                        of_bytes(view.credential.identity)));
         }
     }
+    arrivals_note(device, kind);
     /* After a removal, a member who has reset their devices may have none in the group. */
     if (kind == MLS_STAGED_RECEIVED && (unvouched_mark_staged(device) || adds || removes)) {
         growth_note(device);

@@ -33,27 +33,6 @@ static void member_mark(struct device *device, const struct mls_credential_view 
                 VALUES(of_bytes(credential_user(member->identity))));
 }
 
-static bool leaf_holds(const struct mls_group *group, uint32_t leaf,
-                       const struct mls_credential_view *member)
-{
-    struct mls_credential_view present;
-    uint32_t found = leaf;
-    return mls_group_next_member(group, &found, &present) && found == leaf &&
-           slice_equal(present.signature_key, member->signature_key) &&
-           slice_equal(present.identity, member->identity);
-}
-
-static bool group_has_user(const struct mls_group *group, struct slice user)
-{
-    struct mls_credential_view member;
-    for (uint32_t leaf = 0; mls_group_next_member(group, &leaf, &member); leaf++) {
-        if (slice_equal(credential_user(member.identity), user)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* The users that a commit brings. One notice stands for all, so that a commit cannot flood. */
 struct entrants {
     struct slice first;
@@ -102,7 +81,7 @@ bool unvouched_mark_staged(struct device *device)
     struct entrants entrants = {.has_others = false};
     for (uint32_t leaf = 0;
          mls_group_next_staged_member(group, MLS_STAGED_RECEIVED, &leaf, &member); leaf++) {
-        if (!leaf_holds(group, leaf, &member)) {
+        if (!group_leaf_holds(group, leaf, &member)) {
             member_mark(device, &member);
             entrants_add(&entrants, group, credential_user(member.identity));
             has_marked = true;

@@ -2,6 +2,7 @@
 #include "client/secure/device.h"
 #include "client/secure/messages/envelope.h"
 #include "client/secure/file.h"
+#include "client/secure/groups/audience.h"
 #include "client/secure/device_lists/known.h"
 #include "client/secure/refusal.h"
 #include "client/secure/messages/withheld.h"
@@ -226,7 +227,9 @@ static void message_seal(struct device *device)
 {
     if (!group_is_ours(device)) {
         people_enter(device, outsider_refuse);
-    } else if (device_task(device)->kind == TEXT_MESSAGE && !group_has_other_user(device)) {
+    } else if (device_task(device)->kind != TEXT_MESSAGE) {
+        audience_check(device, text_seal);
+    } else if (!group_has_other_user(device)) {
         members_list(device, recipients_listed);
     } else {
         text_seal(device);

@@ -51,6 +51,7 @@ static size_t entry_count;
 static struct sent sents[ENTRIES_MAX];
 static size_t sent_count;
 static char members[MEMBERS_MAX][32];
+static uint64_t members_joined_ms[MEMBERS_MAX];
 static size_t member_count;
 static uint64_t members_version;
 static uint32_t retention_s;
@@ -237,6 +238,7 @@ static inline void member_set(const char *name, bool is_in)
         member_count += at == member_count;
     } else if (at < member_count) {
         memmove(members[at], members[--member_count], sizeof(members[at]));
+        members_joined_ms[at] = members_joined_ms[member_count];
     }
 }
 
@@ -291,6 +293,7 @@ static inline void members_page(const struct columba_id *after, struct told *tol
     }
     while (at < member_count && told->page.count < MEMBER_PAGE_ROWS) {
         struct columba_member *member = &told->members[told->page.count++];
+        member->joined_at_ms = members_joined_ms[at];
         member->name = members[at++];
         memcpy(member->user.bytes, &at, sizeof(at));
     }

@@ -38,7 +38,8 @@ static inline void assert_nothing_is_left_of_former_groups(struct device *device
     assert_int_equal(
         file_number(device,
                     "SELECT count(*) FROM (SELECT owner FROM records UNION SELECT owner FROM "
-                    "commits UNION SELECT owner FROM senders EXCEPT SELECT number FROM groups)"),
+                    "commits UNION SELECT owner FROM arrivals"
+                    " UNION SELECT owner FROM senders EXCEPT SELECT number FROM groups)"),
         0);
     list_for_each(link, &device->groups)
     {
@@ -118,6 +119,7 @@ static inline struct doing say_try(struct device *device)
 
 /* The other files of the program: each runs its tests, and says how many have failed. */
 int test_secure_apart(void);
+int test_secure_audience(void);
 int test_secure_commits(void);
 int test_secure_keeping(void);
 int test_secure_lies(void);

@@ -43,6 +43,7 @@ static inline void world_begin(void)
     assert_non_null(mkdtemp(folder));
     world_conversation = "garden";
     member_count = 0;
+    memset(members_joined_ms, 0, sizeof(members_joined_ms));
     members_version = UINT64_C(1) << 40;
     has_more_members = false;
     clock_looks = 0;

@@ -760,5 +760,5 @@ int main(void)
     return failed + test_secure_apart() + test_secure_commits() + test_secure_keeping() +
            test_secure_lies() + test_secure_questions() + test_secure_rosters() +
            test_secure_tables() + test_secure_turns() + test_secure_withheld() +
-           test_secure_moves() + test_secure_joins();
+           test_secure_moves() + test_secure_joins() + test_secure_audience();
 }
