@@ -138,8 +138,8 @@ COLUMBA_API struct columba_future *columba_secure_send(struct columba_secure *se
  * old. The nodes see who changes which message and when; of a reaction not even whether it was
  * taken back. columba_future_change has the change's id. Deletions are signed, also those
  * only_for_me; devices accept the sender's and an admin's. Edits and reactions are refused by them
- * if the message is plain. An edit or a new reaction fails with NOT_ALLOWED while the conversation
- * has a member who joined after the message, because that member could decrypt it. */
+ * if the message is plain. A member who joined after the message cannot decrypt its edits or
+ * reactions. */
 COLUMBA_API struct columba_future *columba_secure_edit(struct columba_secure *secure,
                                                        const struct columba_message_edit *edit,
                                                        const struct columba_call *call);

@@ -366,6 +366,10 @@ struct text_policy {
     enum encryption (*demands)(struct text_policy *policy, const struct id *conversation);
     void (*learn)(struct text_policy *policy, const struct id *conversation,
                   enum encryption setting);
+    /* The proof of a stored message, in the arena; empty: there is none. */
+    enum columba_error (*proof_find)(struct text_policy *policy, const struct id *conversation,
+                                     const struct id *message, struct arena *arena,
+                                     struct slice *out_proof);
 };
 /* A device's keys on a client: they know where its user's texts have to be encrypted. */
 struct text_guard {

@@ -63,6 +63,7 @@
  *   members.c    who can read
  *   audience.c   whether all of them could read the message that is to be changed
  *   message.c    sending and reading
+ *   wrap.c       changes that only the readers of their message can open
  *   moderators.c who may delete others' messages
  *   deletion.c   messages that were deleted
  *   attachment.c files: what messages say of them, and their chunks
@@ -169,9 +170,10 @@ struct task {
     /* message_read: OK, or why there is no text. That is no error of the task. */
     enum columba_error problem;
     const char *problem_text;
-    bool was_taken; /* … the application has had it, and has confirmed that */
-    bool is_copy;   /* … it was accepted under another id: moves.c */
-    bool is_proven; /* deletion_read, hiding_read: a device that may has signed it */
+    bool was_taken;      /* … the application has had it, and has confirmed that */
+    bool is_copy;        /* … it was accepted under another id: moves.c */
+    bool reaches_nobody; /* a change was sent that no other device can open: wrap.c */
+    bool is_proven;      /* deletion_read, hiding_read: a device that may has signed it */
     /* Whether a device that is not in the group may join it by an external commit. */
     enum { JOIN_FORBIDDEN, JOIN_ALLOWED, JOIN_IN_PROGRESS } join;
     bool needs_no_group; /* it changes the members of a plain conversation */
@@ -181,6 +183,7 @@ struct task {
 
 typedef void (*answer_step)(struct device *device, const struct answer *answer);
 
+typedef void (*audience_step)(struct device *device, bool has_newcomer);
 typedef void (*bytes_step)(struct device *device, struct slice bytes);
 /* False: it was not accepted, or the task is over. */
 typedef bool (*welcome_step)(struct device *device, struct slice welcome);
@@ -329,7 +332,8 @@ struct device {
     uint32_t retention_s; /* of the conversation, which is asked for before each text */
     bool has_news;        /* the group may have to change before a text is sealed */
 
-    task_step audience_allowed; /* audience.c */
+    audience_step audience_known; /* audience.c */
+    struct text_policy *policy;   /* wrap.c: of the device's store; NULL: none is open */
 
     uint64_t unix_ms;    /* moves.c: the nodes' time at their last answer */
     bool awaits_nothing; /* withheld.c: the file need not be asked */
@@ -625,7 +629,8 @@ bool group_leaf_holds(const struct mls_group *group, uint32_t leaf,
 
 /* What an application's text is sealed in: [form u8 = 4][kind u8], and a message's content
  * (proto/content.h), with all that it says beside its text; or that of its edit; or a reaction,
- * which is empty where it is taken back. Its authenticated data is a label. */
+ * which is empty where it is taken back. A change may be wrapped (messages/wrap.h). The
+ * authenticated data is a label. */
 #define TEXT_FORM 4u
 #define TEXT_HEAD_BYTES 2u
 #define TEXT_MESSAGE 0u

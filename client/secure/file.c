@@ -16,8 +16,10 @@
 #include "client/secure/file.h"
 #include "client/secure/groups/trail.h"
 #include "client/secure/messages/withheld.h"
+#include "client/secure/messages/wrap.h"
 #include "client/secure/reports/proof.h"
 #include "client/store/database/migration.h"
+#include "proto/content.h"
 
 #define SUITE MLS_SUITE_X25519_CHACHA20POLY1305_SHA256_ED25519
 /* Of a hash: by which a sealed text is known. */
@@ -108,6 +110,8 @@ static const char *const migrations[] = {
     /* audience.c. `owner` is a group's number. `at_s` is when this device applied the commit. */
     [16] = "ALTER TABLE texts ADD COLUMN owner INTEGER;"
            "ALTER TABLE texts ADD COLUMN epoch INTEGER;"
+           /* wrap.c. It outlasts the body, until the message is deleted or expires. */
+           "ALTER TABLE texts ADD COLUMN secret BLOB;"
            "CREATE TABLE arrivals (owner INTEGER NOT NULL, user BLOB NOT NULL,"
            " epoch INTEGER NOT NULL, at_s INTEGER NOT NULL, PRIMARY KEY (owner, user))"
            " WITHOUT ROWID;"
@@ -201,7 +205,8 @@ static void texts_begin(struct device *device)
     database_do(&device->database, "DELETE FROM texts WHERE message < ?1", VALUES(of_id(&oldest)));
     database_do(
         &device->database,
-        "UPDATE texts SET state = 2, body = x'', proof = NULL WHERE state != 2"
+        "UPDATE texts SET state = 2, body = x'', proof = NULL, secret = NULL"
+        " WHERE (state != 2 OR length(secret) > 0)"
         " AND EXISTS (SELECT 1 FROM texts AS sent WHERE sent.conversation = texts.conversation"
         " AND sent.message = texts.message AND sent.over_s BETWEEN 1 AND ?1 - 1)",
         VALUES(of_number(device->environment.now_s(NULL))));
@@ -353,17 +358,21 @@ static void text_keep(struct member_group *group, const struct task *task, struc
     const struct message_history_row row = {
         .message = id_in(&task->message), .content = body, .lifetime_s = retention_s};
     uint8_t seal[SEAL_BYTES];
+    uint8_t secret[WRAP_KEY_BYTES] = {0};
+    const bool has_secret = task->kind == TEXT_MESSAGE && wrap_secret_derive(proof, secret);
     database_do(&device->database,
                 "INSERT INTO texts (conversation, message, seal, body, sender, state, kind,"
-                " retention_s, over_s, proof, owner, epoch)"
-                " VALUES (?1, ?2, ?3, ?4, ?5, length(?5) > 0, ?6, ?7, ?8, ?9, ?10, ?11)"
+                " retention_s, over_s, proof, owner, epoch, secret)"
+                " VALUES (?1, ?2, ?3, ?4, ?5, length(?5) > 0, ?6, ?7, ?8, ?9, ?10, ?11, ?12)"
                 " ON CONFLICT DO NOTHING",
                 VALUES(of_id(&device->conversation),
                        of_bytes(slice_of(task->message.bytes, ID_BYTES)), seal_of(sealed, seal),
                        of_bytes(body), of_bytes(sender), of_number(task->kind),
                        of_number(retention_s),
                        of_number(task->kind == TEXT_MESSAGE ? call_expiry(&row) / 1000 : 0),
-                       of_bytes(proof), of_number((uint64_t)group->number), of_number(view.epoch)));
+                       of_bytes(proof), of_number((uint64_t)group->number), of_number(view.epoch),
+                       of_bytes(slice_of(secret, has_secret ? sizeof(secret) : 0))));
+    sodium_memzero(secret, sizeof(secret));
     envelope_keep(device, task, body);
 }
 
@@ -373,6 +382,21 @@ static struct slice proof_of(struct device *device, const struct mls_outcome *ou
         return slice_of(NULL, 0);
     }
     const struct slice proof = proof_make(outcome, &device->arena);
+    if (proof.size == 0) {
+        database_fail(&device->database, ERR_NO_MEMORY, "out of memory for a signature");
+    }
+    return proof;
+}
+
+/* The store and the archive keep it, so that the user's devices can wrap the message's edits. */
+static struct slice own_proof_of(struct device *device, const struct mls_outcome *outcome)
+{
+    const struct task *task = device->storing;
+    if (task->kind != TEXT_MESSAGE || task->body.size <= CONTENT_TYPE_AT) {
+        return slice_of(NULL, 0);
+    }
+    const struct slice proof = proof_make_own(outcome, mls_identity_signature_key(device->identity),
+                                              task->body, &device->arena);
     if (proof.size == 0) {
         database_fail(&device->database, ERR_NO_MEMORY, "out of memory for a signature");
     }
@@ -407,7 +431,7 @@ static bool records_attend(struct mls_storage *storage, const struct mls_outcome
     if (outcome->call == MLS_CALL_ENCRYPT && task != NULL) {
         database_do(&device->database, "UPDATE owner SET uses = uses + 1", NO_VALUES);
         text_keep(group, task, outcome->message, task->body, slice_of(NULL, 0), task->retention_s,
-                  slice_of(NULL, 0));
+                  own_proof_of(device, outcome));
     }
     struct label label;
     if (outcome->call == MLS_CALL_PROCESS && task != NULL && message_fits(task, outcome->event) &&
@@ -709,6 +733,24 @@ struct slice file_own_text(struct device *device, const struct id *conversation,
     return database_end(database) == COLUMBA_OK && is_there ? text : slice_of(NULL, 0);
 }
 
+struct slice file_own_proof(struct device *device, const struct id *conversation,
+                            const struct id *message, struct slice sealed, struct arena *arena)
+{
+    struct database *database = &device->database;
+    struct slice proof = slice_of(NULL, 0);
+    uint8_t seal[SEAL_BYTES];
+    database_begin(database, DATABASE_READ);
+    sqlite3_stmt *statement = database_ask(
+        database, "SELECT proof FROM texts WHERE conversation = ?1 AND message = ?2 AND seal = ?3",
+        VALUES(of_id(conversation), of_id(message), seal_of(sealed, seal)));
+    if (database_row(database, statement) &&
+        arena_copy(arena, column_bytes(statement, 0), &proof) != 0) {
+        database_fail(database, ERR_NO_MEMORY, error_text(ERR_NO_MEMORY));
+    }
+    database_enough(statement);
+    return database_end(database) == COLUMBA_OK ? proof : slice_of(NULL, 0);
+}
+
 bool file_has_read(struct device *device, const struct task *task)
 {
     struct database *database = &device->database;
@@ -735,8 +777,8 @@ enum columba_error file_texts_forget(struct device *device, const struct task *t
     database_begin(&device->database, DATABASE_WRITE);
     database_do(
         &device->database,
-        "UPDATE texts SET state = 2, body = x'', proof = NULL WHERE conversation = ?1 AND message "
-        "= ?2",
+        "UPDATE texts SET state = 2, body = x'', proof = NULL, secret = NULL"
+        " WHERE conversation = ?1 AND message = ?2",
         VALUES(of_id(&device->conversation), of_bytes(slice_of(task->message.bytes, ID_BYTES))));
     return database_end(&device->database);
 }

@@ -54,6 +54,9 @@ bool file_text(struct device *device, struct task *task);
 struct slice file_own_text(struct device *device, const struct id *conversation,
                            const struct id *message, uint8_t kind, struct slice sealed,
                            struct arena *arena, uint32_t *out_retention_s);
+/* The proof of such a message, likewise. */
+struct slice file_own_proof(struct device *device, const struct id *conversation,
+                            const struct id *message, struct slice sealed, struct arena *arena);
 /* Whether the task's message was read here. False too where the task has failed. */
 bool file_has_read(struct device *device, const struct task *task);
 /* Texts that were given out are the application's now. */

@@ -55,6 +55,7 @@ void secure_set_policy(struct columba_secure *secure, struct text_policy *policy
 {
     if (secure != NULL) {
         secure->guard.policy = policy;
+        secure->device->policy = policy;
     }
 }
 

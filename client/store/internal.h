@@ -417,6 +417,9 @@ bool post_of_number(struct columba_store *store, uint64_t number, struct post *o
 /* The same, by id. */
 bool post_find(struct columba_store *store, const struct id *conversation, const struct id *id,
                struct post *out_post);
+/* Of a message that was decrypted; empty: there is none. It leaves the scratch memory alone. */
+struct slice post_proof(struct columba_store *store, const struct id *conversation,
+                        const struct id *id, struct arena *arena);
 /* Opens a row into the future's memory, as the nodes gave it. False: there was not enough. */
 bool post_open(struct columba_store *store, struct columba_future *page, const struct post *post,
                struct columba_stored_message *out);

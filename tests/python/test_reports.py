@@ -113,6 +113,30 @@ def test_a_device_reports_what_it_has_from_the_archive(room, eventually):
     assert room.verdict() == [("old threat", True)]
 
 
+def test_an_edit_that_a_newcomer_cannot_read_is_reported_by_a_device_with_the_archive(room, eventually):
+    room.say("old threat")
+    key = room.ann.create_archive()
+    laptop = room.open("ann", name="laptop")
+    room.ann.link("laptop", laptop.person().digits)
+    laptop.join_archive(key)
+    eventually(lambda: [each.text for each in laptop.history(room.name)] == ["old threat"])
+    room.ann.close()
+    newcomer = room.open("cid")
+    room.eve.add_members(room.name, [newcomer.user])
+    room.eve.edit(room.number, "new threat")
+    eventually(lambda: room.newest(laptop).text == "new threat")
+    message = room.newest(laptop)
+    laptop.report(message)
+    assert room.verdict() == [("old threat", True), ("new threat", True)]
+    altered = base64.b64decode(laptop.evidence(message)).replace(b"new threat", b"big threat")
+    laptop.report(message, evidence=base64.b64encode(altered).decode())
+    assert room.verdict() == [("old threat", True), ("big threat", False)]
+
+    room.eve.send("welcome", to=room.name)
+    eventually(lambda: "welcome" in [each.text for each in newcomer.history(room.name)])
+    assert not any("threat" in each.text for each in newcomer.history(room.name))
+
+
 def test_a_removal_reaches_the_devices_that_allow_it(room, eventually):
     message = room.say("spam")
     room.ann.close()

@@ -1,7 +1,10 @@
 /* Outgoing content: framed, signed, and put into one of its two coats (RFC 9420 section 6). */
 #include <sodium.h>
 
+#include "base/assert.h"
+#include "base/list.h"
 #include "client/mls/group/group.h"
+#include "client/mls/group/signed.h"
 
 void mls_outgoing_init(struct mls_outgoing *out, struct mls_group *group, struct mls_epoch *epoch,
                        enum mls_content_type type, enum mls_coat coat, struct slice aad)
@@ -119,16 +122,31 @@ enum mls_error mls_outgoing_protect(struct mls_outgoing *out, struct mls_group *
     return error;
 }
 
-/* Stores the step, then consumes it; where it cannot be stored the message is taken back. */
-static enum mls_error make_durable(struct mls_group *group, struct mls_secret_step *step,
-                                   struct mls_buffer *message)
-{
+struct sending {
     struct mls_transaction transaction;
-    mls_transaction_begin(&transaction, group);
-    transaction.outcome.call = MLS_CALL_ENCRYPT;
-    transaction.outcome.message = mls_buffer_done(message);
-    mls_store_step(&transaction, group->current, step);
-    enum mls_error error = mls_transaction_end_sending(&transaction, group->current, step, true);
+    struct mls_signed parts;
+};
+
+struct mls_signed mls_outcome_signed_own(const struct mls_outcome *outcome)
+{
+    COLUMBA_ASSERT(outcome->call == MLS_CALL_ENCRYPT);
+    return container_of(outcome, struct sending, transaction.outcome)->parts;
+}
+
+/* Stores the step, then consumes it; where it cannot be stored the message is taken back. */
+static enum mls_error make_durable(struct mls_group *group, const struct mls_outgoing *outgoing,
+                                   struct mls_secret_step *step, struct mls_buffer *message)
+{
+    struct sending sending = {
+        .parts = {.frame = mls_buffer_done(&outgoing->frame),
+                  .context = outgoing->epoch->context.encoded,
+                  .signature = slice_of(outgoing->signature, group->suite->signature_bytes)}};
+    struct mls_transaction *transaction = &sending.transaction;
+    mls_transaction_begin(transaction, group);
+    transaction->outcome.call = MLS_CALL_ENCRYPT;
+    transaction->outcome.message = mls_buffer_done(message);
+    mls_store_step(transaction, group->current, step);
+    enum mls_error error = mls_transaction_end_sending(transaction, group->current, step, true);
     if (error != MLS_OK) {
         mls_buffer_clear(message);
     }
@@ -159,7 +177,7 @@ static enum mls_error encrypt(struct mls_group *group, struct slice data,
         error = mls_outgoing_protect(&outgoing, group, slice_of(NULL, 0), out, &step, &has_step);
     }
     if (error == MLS_OK) {
-        error = make_durable(group, &step, out);
+        error = make_durable(group, &outgoing, &step, out);
     }
     mls_outgoing_clear(&outgoing);
     return error;

@@ -1,4 +1,4 @@
-/* What the sender of a received message has signed, for showing it to a third party. */
+/* What the sender of a message has signed, for showing it to a third party. */
 #ifndef COLUMBA_MLS_SIGNED_H
 #define COLUMBA_MLS_SIGNED_H
 
@@ -13,5 +13,7 @@ struct mls_signed {
 
 /* Only inside `attend`, for MLS_CALL_PROCESS. The views live as long as the outcome. */
 struct mls_signed mls_outcome_signed(const struct mls_outcome *outcome);
+/* The same for MLS_CALL_ENCRYPT. */
+struct mls_signed mls_outcome_signed_own(const struct mls_outcome *outcome);
 
 #endif

@@ -8,15 +8,6 @@ static struct value owner_of(const struct device *device)
     return of_number((uint64_t)device->group->number);
 }
 
-static void change_reject(struct device *device, struct slice newcomer)
-{
-    task_fail(device, ERR_NOT_ALLOWED,
-              "%.*s joined after this message was sent, and could decrypt the %s: send a new "
-              "message instead",
-              (int)newcomer.size, (const char *)newcomer.data,
-              device_task(device)->kind == TEXT_EDIT ? "edit" : "reaction");
-}
-
 static uint64_t message_unix_ms(struct device *device)
 {
     return columba_message_id_unix_ms(&device_task(device)->message);
@@ -41,24 +32,17 @@ static bool message_epoch(struct device *device, uint64_t *out_epoch)
     return is_known;
 }
 
-/* Inside a transaction. The first of the statement's users who is still in the group, in the
- * task's memory; empty: there is none. */
-static struct slice newcomer_find(struct device *device, const char *sql, uint64_t after)
+/* Inside a transaction. Whether one of the statement's users is still in the group. */
+static bool newcomer_exists(struct device *device, const char *sql, uint64_t after)
 {
-    struct slice newcomer = slice_of(NULL, 0);
+    bool exists = false;
     sqlite3_stmt *row =
         database_ask(&device->database, sql, VALUES(owner_of(device), of_number(after)));
-    while (newcomer.size == 0 && database_row(&device->database, row)) {
-        const struct slice user = column_bytes(row, 0);
-        if (!group_has_user(device->group->mls, user)) {
-            continue;
-        }
-        if (arena_copy(&device->arena, user, &newcomer) != 0) {
-            database_fail(&device->database, ERR_NO_MEMORY, error_text(ERR_NO_MEMORY));
-        }
+    while (!exists && database_row(&device->database, row)) {
+        exists = group_has_user(device->group->mls, column_bytes(row, 0));
     }
     database_enough(row);
-    return newcomer;
+    return exists;
 }
 
 /* A user who has left the member list since the comparison still has the epoch's keys, so each
@@ -70,40 +54,38 @@ static void early_members_listed(struct device *device)
         const struct slice user = credential_user(member.identity);
         if (!slice_equal(user, slice_of_text(device->user)) &&
             !names_have(&device->members, user)) {
-            change_reject(device, user);
+            device->audience_known(device, true);
             return;
         }
     }
-    device->audience_allowed(device);
+    device->audience_known(device, false);
 }
 
-void audience_check(struct device *device, task_step allowed)
+void audience_check(struct device *device, audience_step known)
 {
     const struct task *task = device_task(device);
     COLUMBA_ASSERT(task->kind == TEXT_EDIT || task->kind == TEXT_REACTION);
     COLUMBA_ASSERT(group_is_ours(device));
     if (task->kind == TEXT_REACTION && task->body.size == 0) {
-        allowed(device); /* a withdrawal has no content, and must always be possible */
+        known(device, false); /* a withdrawal has no content, and must reach everybody */
         return;
     }
     uint64_t epoch = 0;
     database_begin(&device->database, DATABASE_READ);
     const bool has_epoch = message_epoch(device, &epoch);
-    const struct slice newcomer =
+    const bool has_newcomer =
         has_epoch
-            ? newcomer_find(device, "SELECT user FROM arrivals WHERE owner = ?1 AND epoch > ?2",
-                            epoch)
-            : newcomer_find(device, "SELECT user FROM arrivals WHERE owner = ?1 AND at_s >= ?2",
-                            message_unix_ms(device) / 1000);
+            ? newcomer_exists(device, "SELECT user FROM arrivals WHERE owner = ?1 AND epoch > ?2",
+                              epoch)
+            : newcomer_exists(device, "SELECT user FROM arrivals WHERE owner = ?1 AND at_s >= ?2",
+                              message_unix_ms(device) / 1000);
     if (!task_file_end(device)) {
         return;
     }
-    if (newcomer.size > 0) {
-        change_reject(device, newcomer);
-    } else if (has_epoch) {
-        allowed(device);
+    if (has_newcomer || has_epoch) {
+        known(device, has_newcomer);
     } else {
-        device->audience_allowed = allowed;
+        device->audience_known = known;
         members_list_until(device, message_unix_ms(device), early_members_listed);
     }
 }

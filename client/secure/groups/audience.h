@@ -1,7 +1,7 @@
 /*
  * A message's audience is the users who were in its group when it was encrypted. Every device in
- * the group can decrypt an edit or a reaction, so one is encrypted only while all users in the
- * group belong to the audience (docs/internals/design/end-to-end-encryption.md).
+ * the group can decrypt a change, so a change is wrapped (messages/wrap.h) unless all users in the
+ * group belong to the audience. Devices before 0.6 read only changes that are not wrapped.
  *
  * The key file has the epoch of each message that this device has sent or decrypted, and the epoch
  * in which each user arrived. It lacks the first for a message that came from the archive, was read
@@ -13,8 +13,7 @@
 
 #include "client/secure/device.h"
 
-/* Before the task's change is encrypted, in a group that has been compared with the members. Goes
- * on with `allowed`, or fails the task with NOT_ALLOWED. */
-void audience_check(struct device *device, task_step allowed);
+/* Before the task's change is encrypted, in a group that has been compared with the members. */
+void audience_check(struct device *device, audience_step known);
 
 #endif

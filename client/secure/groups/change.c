@@ -6,6 +6,7 @@
 #include "client/mls/group/support.h"
 #include "client/runtime/library.h"
 #include "client/secure/device.h"
+#include "client/secure/messages/wrap.h"
 #include "proto/content.h"
 
 void change_key(uint64_t epoch, struct slice commit, uint8_t *out)
@@ -195,11 +196,14 @@ bool label_read(struct slice bytes, struct label *out)
     return true;
 }
 
-/* Its content says who wrote it, and so does its id. */
+/* Its content says who wrote it, and so does its id. wrap_open checks a wrapped content. */
 static bool content_is_of(const struct task *task, struct slice bytes, struct slice user)
 {
     struct id message = id_in(&task->message), sender = id_of_name(ID_USER, user);
     struct content content;
+    if (wrap_is(task->kind, bytes)) {
+        return message_id_is_of_sender(&message, &sender);
+    }
     return content_decode(bytes, &content) == COLUMBA_OK && slice_equal(content.sender, user) &&
            message_id_is_of_sender(&message, &sender);
 }

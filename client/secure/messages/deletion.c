@@ -77,9 +77,9 @@ static void cleared_forget(struct device *device)
     const struct id up_to = id_in(&device_task(device)->message);
     database_begin(&device->database, DATABASE_WRITE);
     database_do(&device->database,
-                "UPDATE texts SET state = 2, body = x'', proof = NULL"
+                "UPDATE texts SET state = 2, body = x'', proof = NULL, secret = NULL"
                 " WHERE conversation = ?1 AND message <= ?2"
-                " AND state != 1 AND body != x''",
+                " AND state != 1 AND (body != x'' OR length(secret) > 0)",
                 VALUES(of_id(&device->conversation), of_id(&up_to)));
     (void)database_end(&device->database);
 }

@@ -57,6 +57,9 @@ bool envelope_forget(struct device *device)
 {
     database_begin(&device->database, DATABASE_WRITE);
     row_delete(device, device_task(device));
+    database_do(&device->database,
+                "UPDATE texts SET secret = NULL WHERE conversation = ?1 AND message = ?2",
+                VALUES(of_id(&device->conversation), message_of(device_task(device))));
     return task_file_end(device);
 }
 

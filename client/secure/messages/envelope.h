@@ -10,7 +10,7 @@
 
 /* Inside the transaction that keeps a message's or an edit's content. */
 void envelope_keep(struct device *device, const struct task *task, struct slice body);
-/* Of the task's message. False: the task has failed. */
+/* Of the task's message, with its secret (wrap.h). False: the task has failed. */
 bool envelope_forget(struct device *device);
 /* Completes the task's edit as its `keeps` says. False: the task has failed. */
 bool envelope_restore(struct device *device);

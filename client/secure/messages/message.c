@@ -6,6 +6,7 @@
 #include "client/secure/device_lists/known.h"
 #include "client/secure/refusal.h"
 #include "client/secure/messages/withheld.h"
+#include "client/secure/messages/wrap.h"
 #include "proto/content.h"
 #include "proto/file_rows.h"
 
@@ -158,28 +159,32 @@ static bool identity_check(struct device *device)
     return !device->is_over;
 }
 
-static void text_seal(struct device *device)
+static void text_seal(struct device *device, bool has_newcomer)
 {
     struct task *task = device_task(device);
     if (!identity_check(device) || !envelope_restore(device) || !moves_prepare(device)) {
         return;
     }
-    uint8_t *text = task_allocate(device, TEXT_HEAD_BYTES + task->body.size);
+    const struct slice body = has_newcomer ? wrap_task_seal(device) : task->body;
+    if (device->is_over) {
+        return;
+    }
+    uint8_t *text = task_allocate(device, TEXT_HEAD_BYTES + body.size);
     bool is_covered;
     if (text == NULL || !rollback_prepare(device, &is_covered)) {
         return;
     }
     text[0] = TEXT_FORM;
     text[1] = task->kind;
-    if (task->body.size > 0) {
-        memcpy(text + TEXT_HEAD_BYTES, task->body.data, task->body.size);
+    if (body.size > 0) {
+        memcpy(text + TEXT_HEAD_BYTES, body.data, body.size);
     }
     uint8_t label[LABEL_MAX_BYTES];
     const size_t label_bytes = label_make(device, label);
     struct mls_buffer sealed;
     device->storing = task;
     enum mls_error error =
-        mls_group_encrypt(device->group->mls, slice_of(text, TEXT_HEAD_BYTES + task->body.size),
+        mls_group_encrypt(device->group->mls, slice_of(text, TEXT_HEAD_BYTES + body.size),
                           slice_of(label, label_bytes), &sealed);
     device->storing = NULL;
     if (!task_is_well(device, error, "encrypting the message")) {
@@ -220,7 +225,7 @@ static void recipients_listed(struct device *device)
             return;
         }
     }
-    text_seal(device);
+    text_seal(device, false);
 }
 
 static void message_seal(struct device *device)
@@ -232,7 +237,7 @@ static void message_seal(struct device *device)
     } else if (!group_has_other_user(device)) {
         members_list(device, recipients_listed);
     } else {
-        text_seal(device);
+        text_seal(device, false);
     }
 }
 
@@ -363,10 +368,18 @@ static bool sender_fits(struct device *device)
                                     : known_had(device, slice_of_text(from), device->sender);
 }
 
+static void text_deliver(struct device *device)
+{
+    const struct task *task = device_task(device);
+    if (!wrap_is(task->kind, task->body) || wrap_task_open(device)) {
+        task_finish(device);
+    }
+}
+
 static void sender_looked(struct device *device)
 {
     if (sender_fits(device)) {
-        task_finish(device);
+        text_deliver(device);
     } else if (!device->is_over) {
         refusal_count_message(device, REFUSED_FORGERY);
         unreadable(device, ERR_WRONG_KEY,
@@ -395,7 +408,7 @@ static void text_judge(struct device *device)
         if (device->sender.size == 0) {
             withheld_note_sent(device, true);
         }
-        task_finish(device);
+        text_deliver(device);
     } else if (!device->is_over) {
         people_look(device, &task->from, 1, sender_looked);
     }

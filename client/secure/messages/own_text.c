@@ -34,6 +34,11 @@ bool secure_own_row(struct columba_secure *secure, const struct id *conversation
     out_row->totals = slice_of(NULL, 0);
     out_row->content = text_find(secure->device, conversation, &row->message, TEXT_MESSAGE,
                                  row->content, arena, &out_row->lifetime_s);
+    struct content sealed;
+    if (out_row->content.size > 0 && content_decode(row->content, &sealed) == COLUMBA_OK) {
+        out_row->proof =
+            file_own_proof(secure->device, conversation, &row->message, sealed.body, arena);
+    }
     out_row->edited =
         text_find(secure->device, conversation, &row->message, TEXT_EDIT, row->edited, arena, NULL);
     return out_row->content.size > 0 && (row->edited.size == 0 || out_row->edited.size > 0);

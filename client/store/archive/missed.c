@@ -1,9 +1,11 @@
 #include "client/store/archive/missed.h"
 
+#include <sodium.h>
 #include <stdio.h>
 
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "client/secure/messages/wrap.h"
 #include "client/store/row.h"
 #include "proto/content.h"
 
@@ -210,8 +212,34 @@ static struct slice text_of(const struct missed *missed)
     return slice_of(copy, text.size);
 }
 
+/* Puts a wrapped change's content in its place. False: it stays wrapped. */
+static bool change_unwrap(struct missed *missed, struct slice message_proof)
+{
+    struct replay *replay = &missed->replay;
+    struct wrapped_change change = {.kind = replay->kind,
+                                    .conversation = replay->conversation,
+                                    .message = replay->message,
+                                    .sender = slice_of_text(replay->sender),
+                                    .body = replay->text,
+                                    .proof = replay->proof};
+    uint8_t secret[WRAP_KEY_BYTES];
+    if (!wrap_secret_derive(message_proof, secret)) {
+        return false;
+    }
+    const enum columba_error error = wrap_open(&change, secret, replay->arena);
+    sodium_memzero(secret, sizeof(secret));
+    if (error == ERR_NO_MEMORY) {
+        database_fail(&missed->store->database, error, error_text(error));
+    }
+    if (error == COLUMBA_OK) {
+        replay->text = change.body;
+        replay->proof = change.proof;
+    }
+    return error == COLUMBA_OK;
+}
+
 /* False: it is a change whose message the store lacks, so far. */
-static bool text_keep(const struct missed *missed)
+static bool text_keep(struct missed *missed)
 {
     const struct replay *replay = &missed->replay;
     const struct slice sender = slice_of_text(replay->sender);
@@ -227,6 +255,9 @@ static bool text_keep(const struct missed *missed)
     }
     if (has_text == (replay->kind == TEXT_MESSAGE)) {
         return has_text;
+    }
+    if (wrap_is(replay->kind, replay->text) && !change_unwrap(missed, here.proof)) {
+        return true; /* another replay would not open it either */
     }
     struct message_history_row row = {.message = replay->message, .pinned_by = here.pinned_by};
     if (replay->kind == TEXT_MESSAGE) {

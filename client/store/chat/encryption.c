@@ -256,6 +256,19 @@ static enum encryption guard_requires(struct text_policy *hooks, const struct id
     return (enum encryption)policy.setting;
 }
 
+static enum columba_error guard_proof_find(struct text_policy *hooks, const struct id *conversation,
+                                           const struct id *message, struct arena *arena,
+                                           struct slice *out_proof)
+{
+    struct columba_store *store = container_of(hooks, struct columba_store, text_policy);
+    const bool is_outside = sqlite3_get_autocommit(store->database.handle) != 0;
+    if (is_outside) {
+        database_begin(&store->database, DATABASE_READ);
+    }
+    *out_proof = post_proof(store, conversation, message, arena);
+    return is_outside ? database_end(&store->database) : store->database.error;
+}
+
 /* The application has chosen this setting, so it counts whatever the nodes report later. */
 static void guard_learn(struct text_policy *hooks, const struct id *conversation,
                         enum encryption setting)
@@ -276,8 +289,10 @@ static void guard_learn(struct text_policy *hooks, const struct id *conversation
 
 void encryption_begin(struct columba_store *store)
 {
-    store->text_policy =
-        (struct text_policy){.user = store->user, .demands = guard_requires, .learn = guard_learn};
+    store->text_policy = (struct text_policy){.user = store->user,
+                                              .demands = guard_requires,
+                                              .learn = guard_learn,
+                                              .proof_find = guard_proof_find};
     secure_set_policy(store->secure, &store->text_policy);
 }
 

@@ -401,6 +401,21 @@ bool post_find(struct columba_store *store, const struct id *conversation, const
                      &store->scratch, out_post);
 }
 
+struct slice post_proof(struct columba_store *store, const struct id *conversation,
+                        const struct id *id, struct arena *arena)
+{
+    struct post post;
+    struct message_history_row row;
+    sqlite3_stmt *statement = database_ask(
+        &store->database, "SELECT" POST_COLUMNS "FROM message WHERE conversation = ?1 AND id = ?2",
+        VALUES(of_id(conversation), of_id(id)));
+    if (!post_take(&store->database, statement, arena, &post) || !post.is_sealed ||
+        !post_row(store, &post, arena, &row)) {
+        return slice_of(NULL, 0);
+    }
+    return row.proof;
+}
+
 /* A text that is written here gets its retention when it leaves, with each attempt. */
 static void retention_take(struct message_history_row *row, uint32_t retention_s)
 {

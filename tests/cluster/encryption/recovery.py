@@ -219,6 +219,22 @@ for bystander, sender in ((ben, host), (host, ben)):
     until(partial(phone.texts, name), {"after"})
 phone("joinArchive", recoveryKey=key)
 
+print("- a recovery opens changes that are hidden from a later member")
+ben("createConversation", conversation="grown", members=["ann"])
+typo = ben.say("grown", "Firday")
+until(partial(phone.texts, "grown"), {"Firday"})
+phone("syncArchive")
+phone.close()
+ben("addMembers", conversation="grown", members=["host"])
+ben("edit", number=typo, text="Friday")
+ben("react", number=typo, reaction="!")
+ben.say("grown", "welcome")
+phone = recovered()
+assert phone.texts("grown") == {"Friday", "welcome"}
+assert [each["text"] for row in phone.messages("grown") for each in row["reactions"]] == ["!"]
+until(partial(host.texts, "grown"), {"welcome"})
+phone("resetDevices")
+
 print("- a deleted archive is not current")
 phone("syncArchive")
 assert phone("status")["archive"]["current"]

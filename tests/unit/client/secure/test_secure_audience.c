@@ -1,29 +1,25 @@
-/* An edit or a reaction is encrypted only for users who could read its message. */
+/* Only users who could read a message can decrypt its edits and reactions. */
 #include "secure_trio.h"
 
-#define NEWCOMER_TEXT "carl joined after this message was sent"
-
-static struct doing change_try(struct device *device, uint8_t kind, size_t number)
+static struct doing reading(struct device *device, size_t number)
 {
-    const struct slice body =
-        kind == TEXT_EDIT ? content_of(device->user, "secret") : slice_of_text("secret");
-    struct doing doing = {.task = {.kind = kind,
+    struct doing doing = {.task = {.kind = sents[number].kind,
                                    .message = sents[number].id,
-                                   .change = next_id(device->user),
-                                   .body = body}};
-    all_read(device);
-    doing_begin(device, &doing, message_send);
+                                   .from = "ann",
+                                   .body = slice_of(sents[number].body, sents[number].size)}};
+    doing_begin(device, &doing, message_read);
     doing_end(device, &doing);
+    assert_string_equal(doing.said, "");
     return doing;
 }
 
-static void assert_rejected(struct device *device, uint8_t kind, size_t number)
+/* Of a change by ann. Carl is in the group, so MLS decrypts it for him. */
+static void assert_hidden_from_carl(size_t number)
 {
-    const size_t before = sent_count;
-    const struct doing doing = change_try(device, kind, number);
-    assert_int_equal(doing.code, COLUMBA_ERROR_NOT_ALLOWED);
-    assert_non_null(strstr(doing.said, NEWCOMER_TEXT));
-    assert_int_equal(sent_count, before);
+    const struct doing doing = reading(carl, number);
+    assert_int_equal(doing.task.problem, ERR_WRONG_KEY);
+    assert_non_null(strstr(doing.task.problem_text, "lacks the key"));
+    assert_string_equal(refusals_of(carl), "00000000");
 }
 
 static void file_change(struct device *device, const char *sql)
@@ -35,7 +31,7 @@ static void file_change(struct device *device, const char *sql)
 
 /* As a modified client that the nodes help: it gives every ciphertext to MLS, past all of the
  * library's checks. */
-static size_t decryptable_count(struct device *device)
+static size_t decryptable_count(struct device *device, const char *text)
 {
     size_t count = 0;
     const struct doing look = person_do(device, group_look, "", NULL);
@@ -43,7 +39,9 @@ static size_t decryptable_count(struct device *device)
     for (size_t i = 0; i < sent_count; i++) {
         struct mls_event event;
         const struct slice sealed = slice_of(sents[i].body, sents[i].size);
-        count += mls_group_process(device->group->mls, sealed, &event) == MLS_OK;
+        if (mls_group_process(device->group->mls, sealed, &event) == MLS_OK) {
+            count += memmem(event.data.data, event.data.size, text, strlen(text)) != NULL;
+        }
         mls_event_clear(&event);
     }
     return count;
@@ -53,29 +51,46 @@ static void a_modified_client_decrypts_no_change_of_an_earlier_message(void **st
 {
     (void)state;
     const size_t earlier = say(ann, "the party is on Firday");
-    assert_string_equal(hear(bob, earlier), "the party is on Firday");
     assert_string_equal(change(ann, members_add, "carl"), "");
-    (void)change_try(ann, TEXT_EDIT, earlier);
-    (void)change_try(ann, TEXT_REACTION, earlier);
-    (void)change_try(bob, TEXT_REACTION, earlier);
-    say(ann, "welcome");
-    assert_int_equal(decryptable_count(carl), 1);
+    amend(ann, TEXT_EDIT, earlier, "the party is on Friday");
+    amend(ann, TEXT_REACTION, earlier, "party!");
+    say(ann, "welcome to the party");
+    assert_int_equal(decryptable_count(carl, "party"), 1);
 }
 
-static void later_messages_can_be_changed_and_reactions_withdrawn(void **state)
+static void readers_open_changes_after_they_have_confirmed_the_message(void **state)
 {
     (void)state;
     const size_t earlier = say(ann, "earlier");
+    assert_string_equal(hear(bob, earlier), "earlier");
+    assert_int_equal(file_texts_given(bob), COLUMBA_OK);
     assert_string_equal(change(bob, members_add, "carl"), "");
     const size_t later = say(ann, "later");
     restart(&ann, "ann");
-    assert_rejected(ann, TEXT_EDIT, earlier);
+    restart(&bob, "bob");
+    const size_t edit = amend(ann, TEXT_EDIT, earlier, "secret");
+    assert_string_equal(hear(bob, edit), "secret");
+    assert_string_equal(hear(ann, edit), "secret");
+    assert_hidden_from_carl(edit);
+    char longest[COLUMBA_REACTION_MAX_BYTES + 1] = {0};
+    memset(longest, 'x', COLUMBA_REACTION_MAX_BYTES);
+    const size_t reaction = amend(ann, TEXT_REACTION, earlier, longest);
+    assert_true(sents[reaction].size < REACTION_MARK_MAX_BYTES);
+    assert_string_equal(hear(bob, reaction), longest);
+    assert_hidden_from_carl(reaction);
+    assert_string_equal(hear(ann, amend(bob, TEXT_REACTION, earlier, "ok")), "ok");
     assert_string_equal(hear(carl, amend(ann, TEXT_EDIT, later, "edited")), "edited");
-    assert_string_equal(hear(bob, later), "later");
-    assert_string_equal(hear(bob, earlier), "earlier");
-    assert_rejected(bob, TEXT_REACTION, earlier);
-    assert_string_equal(hear(ann, amend(bob, TEXT_REACTION, later, "yes")), "yes");
-    assert_string_equal(hear(ann, amend(bob, TEXT_REACTION, earlier, "")), "");
+    assert_string_equal(hear(ann, amend(carl, TEXT_REACTION, earlier, "yes")), "yes");
+}
+
+static void a_deleted_message_leaves_no_secret(void **state)
+{
+    (void)state;
+    const char *count = "SELECT count(*) FROM texts WHERE length(secret) > 0";
+    const struct task task = {.message = sents[say(ann, "earlier")].id};
+    assert_int_equal(file_number(ann, count), 1);
+    assert_int_equal(file_texts_forget(ann, &task), COLUMBA_OK);
+    assert_int_equal(file_number(ann, count), 0);
 }
 
 static void a_user_who_joins_without_a_welcome_is_a_newcomer(void **state)
@@ -86,7 +101,7 @@ static void a_user_who_joins_without_a_welcome_is_a_newcomer(void **state)
     struct doing join = say_begin(carl, "here I am");
     join.task.join = JOIN_ALLOWED;
     say_doing(carl, join);
-    assert_rejected(ann, TEXT_EDIT, earlier);
+    assert_hidden_from_carl(amend(ann, TEXT_EDIT, earlier, "secret"));
 }
 
 static void a_user_whom_the_change_itself_would_add_is_a_newcomer(void **state)
@@ -94,10 +109,10 @@ static void a_user_whom_the_change_itself_would_add_is_a_newcomer(void **state)
     (void)state;
     const size_t earlier = say(ann, "earlier");
     member_set("carl", true);
-    assert_rejected(ann, TEXT_EDIT, earlier);
+    assert_hidden_from_carl(amend(ann, TEXT_EDIT, earlier, "secret"));
 }
 
-static void only_a_present_newcomer_prevents_changes(void **state)
+static void only_a_present_newcomer_causes_a_wrap(void **state)
 {
     (void)state;
     const size_t earlier = say(ann, "earlier");
@@ -106,7 +121,7 @@ static void only_a_present_newcomer_prevents_changes(void **state)
     assert_string_equal(hear(bob, amend(ann, TEXT_EDIT, earlier, "edited")), "edited");
     const size_t during_absence = say(ann, "while carl is out");
     assert_string_equal(change(ann, members_add, "carl"), "");
-    assert_rejected(ann, TEXT_EDIT, during_absence);
+    assert_hidden_from_carl(amend(ann, TEXT_EDIT, during_absence, "secret"));
 }
 
 static void a_new_device_of_a_reader_reads_and_makes_changes(void **state)
@@ -152,7 +167,7 @@ static void a_device_that_came_after_the_newcomer_uses_the_join_times(void **sta
     members_joined_ms[member_find("carl")] = columba_message_id_unix_ms(&sents[earlier].id) + 1;
     const size_t later = say(ann, "later");
     struct device *laptop = linked(ann, "laptop");
-    assert_rejected(laptop, TEXT_EDIT, earlier);
+    assert_hidden_from_carl(amend(laptop, TEXT_EDIT, earlier, "secret"));
     assert_string_equal(hear(carl, amend(laptop, TEXT_EDIT, later, "edited")), "edited");
     device_close(laptop);
 }
@@ -164,24 +179,25 @@ static void a_message_in_a_key_file_of_format_15_is_protected(void **state)
     const size_t earlier = say(ann, "earlier");
     file_change(ann, "DROP TRIGGER arrivals_gone; DROP TABLE arrivals;"
                      " ALTER TABLE texts DROP COLUMN owner; ALTER TABLE texts DROP COLUMN epoch;"
-                     " PRAGMA user_version = 15");
+                     " ALTER TABLE texts DROP COLUMN secret; PRAGMA user_version = 15");
     restart(&ann, "ann");
     assert_string_equal(hear(ann, earlier), "earlier");
     assert_string_equal(hear(bob, amend(ann, TEXT_EDIT, earlier, "edited")), "edited");
     clock_stops(ann);
     still_s = columba_message_id_unix_ms(&sents[earlier].id) / 1000;
     assert_string_equal(change(ann, members_add, "carl"), "");
-    assert_rejected(ann, TEXT_EDIT, earlier);
+    assert_hidden_from_carl(amend(ann, TEXT_EDIT, earlier, "secret"));
 }
 
 int test_secure_audience(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(a_modified_client_decrypts_no_change_of_an_earlier_message),
-        TEST(later_messages_can_be_changed_and_reactions_withdrawn),
+        TEST(readers_open_changes_after_they_have_confirmed_the_message),
+        TEST(a_deleted_message_leaves_no_secret),
         TEST(a_user_who_joins_without_a_welcome_is_a_newcomer),
         TEST(a_user_whom_the_change_itself_would_add_is_a_newcomer),
-        TEST(only_a_present_newcomer_prevents_changes),
+        TEST(only_a_present_newcomer_causes_a_wrap),
         TEST(a_new_device_of_a_reader_reads_and_makes_changes),
         TEST(a_reader_who_replaces_all_devices_is_no_newcomer),
         TEST(a_device_that_came_after_the_newcomer_uses_the_join_times),
