@@ -61,7 +61,9 @@
  *   setback.c    whether the nodes have lost commits, and giving them back
  *   enter.c      founding one, joining one, and coming back into one
  *   members.c    who can read
+ *   audience.c   whether all of them could read the message that is to be changed
  *   message.c    sending and reading
+ *   wrap.c       changes that only the readers of their message can open
  *   moderators.c who may delete others' messages
  *   deletion.c   messages that were deleted
  *   attachment.c files: what messages say of them, and their chunks
@@ -168,9 +170,10 @@ struct task {
     /* message_read: OK, or why there is no text. That is no error of the task. */
     enum columba_error problem;
     const char *problem_text;
-    bool was_taken; /* … the application has had it, and has confirmed that */
-    bool is_copy;   /* … it was accepted under another id: moves.c */
-    bool is_proven; /* deletion_read, hiding_read: a device that may has signed it */
+    bool was_taken;      /* … the application has had it, and has confirmed that */
+    bool is_copy;        /* … it was accepted under another id: moves.c */
+    bool reaches_nobody; /* a change was sent that no other device can open: wrap.c */
+    bool is_proven;      /* deletion_read, hiding_read: a device that may has signed it */
     /* Whether a device that is not in the group may join it by an external commit. */
     enum { JOIN_FORBIDDEN, JOIN_ALLOWED, JOIN_IN_PROGRESS } join;
     bool needs_no_group; /* it changes the members of a plain conversation */
@@ -180,6 +183,7 @@ struct task {
 
 typedef void (*answer_step)(struct device *device, const struct answer *answer);
 
+typedef void (*audience_step)(struct device *device, bool has_newcomer);
 typedef void (*bytes_step)(struct device *device, struct slice bytes);
 /* False: it was not accepted, or the task is over. */
 typedef bool (*welcome_step)(struct device *device, struct slice welcome);
@@ -328,6 +332,9 @@ struct device {
     uint32_t retention_s; /* of the conversation, which is asked for before each text */
     bool has_news;        /* the group may have to change before a text is sealed */
 
+    audience_step audience_known; /* audience.c */
+    struct text_policy *policy;   /* wrap.c: of the device's store; NULL: none is open */
+
     uint64_t unix_ms;    /* moves.c: the nodes' time at their last answer */
     bool awaits_nothing; /* withheld.c: the file need not be asked */
     uint64_t noticed;    /* known.c: notices up to this number were given out; 0: none */
@@ -402,6 +409,7 @@ struct device {
     bool has_too_many;    /* they are more than a group can have, or so the nodes say */
     size_t members_left;  /* that the nodes may still name */
     uint32_t member_pages;
+    uint64_t members_until_ms;
     struct columba_id last_member;
     task_step listed;
     bool may_be_invited; /* since it was looked for a welcome */
@@ -615,10 +623,14 @@ bool sealed_is(struct slice sealed, enum mls_content content);
 bool group_is_of(const struct mls_group *group, const struct id *conversation);
 /* A device, by its credential and its key. */
 bool group_has(const struct mls_group *group, struct slice credential, struct slice key);
+bool group_has_user(const struct mls_group *group, struct slice user);
+bool group_leaf_holds(const struct mls_group *group, uint32_t leaf,
+                      const struct mls_credential_view *member);
 
 /* What an application's text is sealed in: [form u8 = 4][kind u8], and a message's content
  * (proto/content.h), with all that it says beside its text; or that of its edit; or a reaction,
- * which is empty where it is taken back. Its authenticated data is a label. */
+ * which is empty where it is taken back. A change may be wrapped (messages/wrap.h). The
+ * authenticated data is a label. */
 #define TEXT_FORM 4u
 #define TEXT_HEAD_BYTES 2u
 #define TEXT_MESSAGE 0u
@@ -695,6 +707,8 @@ bool setback_is_checked(const struct device *device);
 
 /* Reads device->members, page by page. */
 void members_list(struct device *device, task_step listed);
+/* The same, without those who joined after that time. */
+void members_list_until(struct device *device, uint64_t unix_ms, task_step listed);
 /* Finds the conversation's group, and follows it to its end. Where there is none it is made, with
  * the devices of all members; where this device is in it and has lost it, it takes its own place
  * anew. Else device->group is none of ours. */

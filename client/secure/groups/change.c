@@ -6,6 +6,7 @@
 #include "client/mls/group/support.h"
 #include "client/runtime/library.h"
 #include "client/secure/device.h"
+#include "client/secure/messages/wrap.h"
 #include "proto/content.h"
 
 void change_key(uint64_t epoch, struct slice commit, uint8_t *out)
@@ -136,6 +137,27 @@ bool group_has(const struct mls_group *group, struct slice credential, struct sl
     return false;
 }
 
+bool group_leaf_holds(const struct mls_group *group, uint32_t leaf,
+                      const struct mls_credential_view *member)
+{
+    struct mls_credential_view present;
+    uint32_t found = leaf;
+    return mls_group_next_member(group, &found, &present) && found == leaf &&
+           slice_equal(present.signature_key, member->signature_key) &&
+           slice_equal(present.identity, member->identity);
+}
+
+bool group_has_user(const struct mls_group *group, struct slice user)
+{
+    struct mls_credential_view member;
+    for (uint32_t leaf = 0; mls_group_next_member(group, &leaf, &member); leaf++) {
+        if (slice_equal(credential_user(member.identity), user)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool group_supports(const struct mls_group *group, uint16_t extension)
 {
     struct mls_credential_view member;
@@ -174,11 +196,14 @@ bool label_read(struct slice bytes, struct label *out)
     return true;
 }
 
-/* Its content says who wrote it, and so does its id. */
+/* Its content says who wrote it, and so does its id. wrap_open checks a wrapped content. */
 static bool content_is_of(const struct task *task, struct slice bytes, struct slice user)
 {
     struct id message = id_in(&task->message), sender = id_of_name(ID_USER, user);
     struct content content;
+    if (wrap_is(task->kind, bytes)) {
+        return message_id_is_of_sender(&message, &sender);
+    }
     return content_decode(bytes, &content) == COLUMBA_OK && slice_equal(content.sender, user) &&
            message_id_is_of_sender(&message, &sender);
 }
