@@ -363,6 +363,12 @@ static void request_failed(struct client *client, struct client_request *request
     if (rival_resume(client, request) || poll_stays(client, request)) {
         return;
     }
+    /* Another call got through, so the node is well. Whoever paused would only lose again. */
+    if (request->error.code == ERR_TOO_LATE && lane_restamp(client, request)) {
+        request->error.code = ERR_TIMEOUT; /* for the caller, should the deadline pass */
+        (may_be_repeated(request) ? request_route : request_finish)(client, request);
+        return;
+    }
     attempt_count(client, request);
     bool at_once = request->attempts <= RETRY_AT_ONCE_MAX;
     const bool redials = request->node == CLIENT_NODE_ANY && !is_reload(&request->error) &&
@@ -393,13 +399,6 @@ static void request_failed(struct client *client, struct client_request *request
         request_back_off(client, request,
                          request->error.retry_after_ms + retry_delay(client, request));
         return;
-    case ERR_TOO_LATE:
-        if (!lane_restamp(client, request)) {
-            request_finish(client, request);
-            return;
-        }
-        request->error.code = ERR_TIMEOUT; /* for the caller, should the deadline pass */
-        break;
     case ERR_SHUTTING_DOWN:
         if (request->message.type == MESSAGE_PING && request->node < client->node_count) {
             request_finish(client, request); /* that is what the caller wanted to know */

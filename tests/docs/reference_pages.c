@@ -203,7 +203,7 @@ static bool configuration_print(FILE *out)
 #define ADVICE_OLDER_COPY "Restore the current directory, or empty it and start with `--rebuild`."
 #define ADVICE_REJECTED "Show the error's text, which is the backend's reason."
 #define ADVICE_SUSPENDED "Keep the device's data, and try again later."
-#define ADVICE_TOO_LATE "Send it with a new id."
+#define ADVICE_TOO_LATE "Send the message with a new id, or make a new call."
 #define ADVICE_POSITION_EXPIRED "Take a new position, then reload from `columba export --all`."
 #define ADVICE_NO_MEMORY "Free memory, or keep fewer calls in flight."
 #define ADVICE_WRONG_KEY "Give the key or passphrase that the data was encrypted with."

@@ -192,11 +192,11 @@ struct slice wrap_task_seal(struct device *device)
     if (device->is_over) {
         return slice_of(NULL, 0);
     }
+    /* Under any other key, an acknowledged change would be lost for all who may read it. */
+    task->lacks_wrap = !has_secret;
     if (!has_secret) {
-        /* The call must succeed, and the newcomer must not read the change. So nobody does. */
-        randombytes_buf(secret, sizeof(secret));
+        return task->body;
     }
-    task->reaches_nobody = !has_secret;
     struct wrap_key key = {.change = id_in(&task->change)};
     key_derive(secret, task->kind, &device->conversation, &message, &key);
     if (task->kind == TEXT_REACTION) {

@@ -40,6 +40,7 @@ bool call_order_check(struct core *core, struct op *op, const struct call_time *
         return true;
     }
     core->counters.calls_overtaken++;
+    core->counters.refused++;
     op->status = (struct message_status){
         .error = call->is_of_frame ? ERR_TIMEOUT : ERR_TOO_LATE,
         .text = slice_of_text("what this call would change was changed after the call was made, "

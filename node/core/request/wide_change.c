@@ -310,6 +310,29 @@ static uint64_t replaced_stamp(const struct change *change, struct slice stored)
     return present > replaced ? present : replaced;
 }
 
+static bool has_ttl(struct slice columns)
+{
+    struct reader reader = reader_of(columns);
+    struct wide_column column;
+    while (wide_column_next(&reader, &column)) {
+        if (column.expires_ms != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* With the call's own time, a write does not overtake the later calls that wait behind it. But a
+ * TTL counts from the timestamp, and must not be shortened. */
+static uint64_t stamp_choose(struct core *core, const struct change *change, uint64_t newest)
+{
+    const uint64_t called = change->call.stamp;
+    const uint64_t now = clock_stamp_above(core, called > newest ? called : newest);
+    const bool keeps_time =
+        called > newest && !call_is_held_up(core, &change->call) && !has_ttl(change->asked.columns);
+    return keeps_time ? called : now;
+}
+
 static void change_propose(struct core *core, struct op *op)
 {
     const struct change *change = op->request;
@@ -322,10 +345,8 @@ static void change_propose(struct core *core, struct op *op)
                       "the row has a timestamp in the future: it cannot be overwritten until then");
         return;
     }
-    /* Not the call's own time, because a column's TTL counts from its timestamp. */
     const struct slice stored = change->row;
-    newest = change->call.stamp > newest ? change->call.stamp : newest;
-    enum columba_error error = fragment_make(core, op, clock_stamp_above(core, newest));
+    enum columba_error error = fragment_make(core, op, stamp_choose(core, change, newest));
     if (error != COLUMBA_OK) {
         change_refuse(core, op, error, error == ERR_TOO_LARGE ? WIDE_ROW_IS_FULL : "");
         return;

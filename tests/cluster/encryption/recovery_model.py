@@ -10,8 +10,6 @@ from bridge_device import Device, outlast_log, until
 
 BRIDGE, RELEASED, WORK, CLUSTER = sys.argv[1:5]
 SEED, STEPS = map(int, sys.argv[5:])
-# SWITCH: whether a member who joined after a message must be unable to read its edit.
-EDITS_EXCLUDE_NEWCOMERS = False
 
 
 @dataclass
@@ -118,7 +116,7 @@ class Model:
         for member in self.groups[group]:
             if (group, old) in member.expected:
                 member.expected ^= {(group, old), (group, text)}
-            if (group, old) in member.allowed or not EDITS_EXCLUDE_NEWCOMERS:
+            if (group, old) in member.allowed:
                 member.allowed.add((group, text))
 
     def delete_older(self, _: User) -> None:

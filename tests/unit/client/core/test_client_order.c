@@ -18,6 +18,7 @@ static const struct id conversation = {{7}};
 static const struct id sender = {{8}};
 static struct message heard[HEARD_MAX];
 static unsigned heard_count;
+static unsigned overtakings;            /* TOO_LATE is repeated so often */
 static struct message_status rejection; /* of each write while its error is set */
 
 static bool answer_note(struct world *at, unsigned node, const struct message *request,
@@ -28,7 +29,9 @@ static bool answer_note(struct world *at, unsigned node, const struct message *r
         assert_true(heard_count < HEARD_MAX);
         heard[heard_count++] = *request;
         out_answer->status = rejection;
-        if (rejection.error == ERR_TOO_LATE) {
+        if (overtakings > 0) {
+            overtakings--;
+        } else if (rejection.error == ERR_TOO_LATE) {
             rejection = (struct message_status){0};
         }
     }
@@ -101,6 +104,21 @@ static void an_overtaken_call_is_made_again_and_the_next_one_follows_it(void **s
     assert_true(request_called(&heard[2]) > request_called(&heard[1]));
 }
 
+static void an_overtaken_call_neither_pauses_nor_changes_its_node(void **state)
+{
+    (void)state;
+    struct client_request call = retention_request(1);
+    const uint64_t began_ms = world.now_ms;
+    overtakings = 20;
+    rejection = (struct message_status){.error = ERR_TOO_LATE, .moved_to_ms = WORLD_UNIX_MS};
+    assert_int_equal(world_do(&world, &call), COLUMBA_OK);
+    assert_int_equal(world.now_ms, began_ms);
+    assert_int_equal(world.asked_count, 22);
+    for (unsigned i = 1; i < world.asked_count; i++) {
+        assert_int_equal(world.asked[i].node, world.asked[0].node);
+    }
+}
+
 static void a_call_whose_time_the_caller_gave_is_not_made_again(void **state)
 {
     (void)state;
@@ -147,6 +165,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         ORDER_TEST(calls_to_one_target_keep_their_order_and_their_times_through_an_outage),
         ORDER_TEST(an_overtaken_call_is_made_again_and_the_next_one_follows_it),
+        ORDER_TEST(an_overtaken_call_neither_pauses_nor_changes_its_node),
         ORDER_TEST(a_call_whose_time_the_caller_gave_is_not_made_again),
         ORDER_TEST(an_id_follows_what_it_replies_to_and_so_do_the_later_ones_there),
         cmocka_unit_test(a_full_set_of_leads_drops_the_one_that_the_clock_passes_first),

@@ -134,6 +134,16 @@ static void a_condition_that_failed_is_not_met_by_a_later_write(void **state)
     }
 }
 
+static void conditional_writes_that_waited_together_do_not_overtake_each_other(void **state)
+{
+    (void)state;
+    struct message *calls[] = {switch_of(MESSAGE_WIDE_CHANGE, true),
+                               switch_of(MESSAGE_WIDE_CHANGE, false)};
+    solo_wait(100);
+    assert_true(ask(calls[0])->wide_page.was_changed);
+    assert_asked(calls[1], COLUMBA_OK);
+}
+
 static void a_client_without_call_times_is_judged_by_its_frame(void **state)
 {
     (void)state;
@@ -234,6 +244,7 @@ int test_solo_order(void)
         TEST(no_ordered_call_undoes_a_later_one_and_each_can_be_made_again),
         TEST(a_late_copy_of_a_report_does_not_report_the_edited_message),
         TEST(a_condition_that_failed_is_not_met_by_a_later_write),
+        TEST(conditional_writes_that_waited_together_do_not_overtake_each_other),
         TEST(a_client_without_call_times_is_judged_by_its_frame),
         TEST(a_late_fanout_reaches_the_members_of_then),
         TEST(a_late_fanout_reaches_whoever_may_have_joined_before_by_another_clock),
