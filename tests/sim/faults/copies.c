@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "proto/codec.h"
+#include "proto/request.h"
 #include "tests/sim/faults/community.h"
 #include "tests/sim/faults/stutter.h"
 #include "tests/sim/workload/actor.h"
@@ -12,6 +13,9 @@
 #define DELAY_MAX_US (60U * (uint64_t)MICROSECONDS_PER_SECOND)
 /* Each halving of the longest delay is as likely as any other, down to a millisecond. */
 #define DELAY_HALVINGS 16U
+/* Without a call time, as from 0.5.0, a copy is certain to be recognised only once every node's
+ * clock says that it was held up (node/core/coordinator/call_order.h). */
+#define UNTIMED_DELAY_MIN_US ((2000U + CLOCK_AHEAD_MAX_MS) * UINT64_C(1000))
 
 struct copy {
     struct list link;
@@ -71,17 +75,20 @@ static bool has_definitely_failed(const struct message *answer)
            !answer->status.outcome_unknown;
 }
 
-/* Hosts know a user's identity by the endpoint, so the copy would have a service's rights. And a
- * conditional write that carries no time, as no library's does, cannot be told from a new one. */
-static bool is_exempt(struct copies *copies, const struct ended_call *call)
+static bool is_untimed(const struct message *request)
 {
-    struct message request;
-    arena_reset(&copies->arena);
-    caller_frame_decode(call->frame, &copies->arena, &request);
-    const struct id guest = community_identity(copies->world->community, call->endpoint);
-    const struct id sender = stutter_identity(copies->world, call->endpoint, &request);
-    const bool is_untimed = request.type == MESSAGE_WIDE_CHANGE && request.wide_change.called == 0;
-    return is_untimed || !id_is_zero(&guest) || !id_is_zero(&sender);
+    const struct request_kind *kind = request_kind_of(request->type);
+    return kind != NULL && kind->repeat == REQUEST_REPEAT_ORDERED && request_called(request) == 0;
+}
+
+/* Hosts know a user's identity by the endpoint, so the copy would have a service's rights. And an
+ * untimed conditional write that is made twice is two writes to the judge of linearizability. */
+static bool is_exempt(const struct copies *copies, uint32_t endpoint, const struct message *request)
+{
+    const struct id guest = community_identity(copies->world->community, endpoint);
+    const struct id sender = stutter_identity(copies->world, endpoint, request);
+    return !id_is_zero(&guest) || !id_is_zero(&sender) ||
+           (request->type == MESSAGE_WIDE_CHANGE && is_untimed(request));
 }
 
 void copies_offer(struct copies *copies, const struct ended_call *call, uint32_t permille)
@@ -91,7 +98,13 @@ void copies_offer(struct copies *copies, const struct ended_call *call, uint32_t
     }
     COLUMBA_ASSERT(call->keyspace < WORLD_KEYSPACES);
     if (call->endpoint == copies->callers[call->keyspace].endpoint ||
-        !random_chance(&copies->random, permille) || is_exempt(copies, call)) {
+        !random_chance(&copies->random, permille)) {
+        return;
+    }
+    struct message request;
+    arena_reset(&copies->arena);
+    caller_frame_decode(call->frame, &copies->arena, &request);
+    if (is_exempt(copies, call->endpoint, &request)) {
         return;
     }
     struct copy *copy = malloc(sizeof(*copy) + call->frame.size);
@@ -100,8 +113,10 @@ void copies_offer(struct copies *copies, const struct ended_call *call, uint32_t
     memcpy(copy->frame, call->frame.data, call->frame.size);
     list_append(&copies->waiting, &copy->link);
     const uint64_t most_us = DELAY_MAX_US >> random_under(&copies->random, DELAY_HALVINGS);
-    schedule_after(&copies->world->schedule, random_between(&copies->random, most_us / 2, most_us),
-                   copy_send, copy, 0);
+    const uint64_t least_us = is_untimed(&request) ? UNTIMED_DELAY_MIN_US : 0;
+    const uint64_t delay_us = random_between(&copies->random, most_us / 2, most_us);
+    schedule_after(&copies->world->schedule, delay_us > least_us ? delay_us : least_us, copy_send,
+                   copy, 0);
 }
 
 struct copies *copies_create(struct world *world, uint32_t first_endpoint)
