@@ -78,16 +78,32 @@ static void put_reference(const struct rendering *rendering, const char *begin, 
     }
 }
 
+/* Code has colons too, as in "map<string:int>". A URL has "//" or a scheme that Slack links. */
+static bool is_url(const char *text)
+{
+    static const char letters[] =
+        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789+.-";
+    static const char *const schemes[] = {
+        "mailto:", "tel:", "sms:", "callto:", "skype:", "sip:", "spotify:"};
+    for (size_t i = 0; i < sizeof(schemes) / sizeof(schemes[0]); i++) {
+        if (strncmp(text, schemes[i], strlen(schemes[i])) == 0) {
+            return true;
+        }
+    }
+    return isalpha((unsigned char)text[0]) && strncmp(text + strspn(text, letters), "://", 3) == 0;
+}
+
 /* Slack does not escape the brackets of every edited text. `text` follows a '<', which
  * follows a word in "Either<A|B>". */
 static bool is_reference(const char *text, bool follows_word)
 {
-    static const char scheme[] =
-        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789+.-";
     /* The format of a date has spaces. */
     const char *end = text + strcspn(text, strncmp(text, "!date^", 6) == 0 ? "<>|" : "<>| \t\n");
     if ((*end != '>' && *end != '|') || end == text) {
         return false;
+    }
+    if (text[0] == '#' && *end == '>') { /* a channel's id, unlike "<#fff>" */
+        return isupper((unsigned char)text[1]) != 0;
     }
     if (text[0] == '@' || text[0] == '#' || text[0] == '!') {
         return isalnum((unsigned char)text[1]) != 0;
@@ -95,8 +111,7 @@ static bool is_reference(const char *text, bool follows_word)
     if (*end == '|' && end[1] != '|' && !follows_word) {
         return true;
     }
-    const char *colon = text + strspn(text, scheme);
-    return isalpha((unsigned char)text[0]) && colon[0] == ':' && colon[1] != ':';
+    return is_url(text);
 }
 
 static void put_paragraph(const struct rendering *rendering, const char *text)

@@ -31,7 +31,7 @@ static void slack_keeps_angle_brackets_that_are_no_reference(void **state)
 #define STAYS(text) {text, "00:00:00 slack: " text "|"}
     ROWS("slack", "[{`ts`:`" MAY_1 "`,`text`:`%s`}]", STAYS("if a < b and c > d"),
          STAYS("<b>bold</b> <!DOCTYPE html> <!-- no -->"), STAYS("Either<A|B> <std::string>"),
-         STAYS("x <a||b> y"),
+         STAYS("x <a||b> y"), STAYS("map<string:int> a<b:c>d <xsl:template> <#fff>"),
          {"1 < 2, says <@U1> in <https://a.example|this> <mailto:a@b.example>",
           "00:00:00 slack: 1 < 2, says @U1 in this (https://a.example) mailto:a@b.example|"},
          {"<!date^1^{date} at {time}|noon>", "00:00:00 slack: @noon|"});
