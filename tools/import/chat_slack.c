@@ -118,6 +118,25 @@ static const char *picture_of(const json_t *profile)
     return is_own && scaled[0] ? scaled : original;
 }
 
+/* Two users with one name would read each other's conversations. False: failed (said). */
+static bool user_rename(struct slack *slack, const char *id, char *name)
+{
+    json_t *holders = json_child(slack->reading->log->renames, "holders");
+    char exported[NAME_BYTES];
+    snprintf(exported, sizeof(exported), "%s", name);
+    chat_name_replace(slack->reading, slack->reading->options->user_names, name);
+    const char *holder = json_string_value(json_object_get(holders, name));
+    if (holder && strcmp(holder, exported) != 0) {
+        return chat_reading_fail(slack->reading,
+                                 "--rename-user gives two users the name '%s'; rename the other "
+                                 "one too",
+                                 name);
+    }
+    json_object_set_new(slack->names, id, json_string(name));
+    return json_object_set_new_nocheck(holders, name, json_string_nocheck(exported)) == 0 ||
+           chat_reading_fail(slack->reading, "out of memory");
+}
+
 /* Every user can read a profile, so addresses and the like stay behind. */
 static bool take_user(struct slack *slack, json_t *user)
 {
@@ -133,9 +152,8 @@ static bool take_user(struct slack *slack, json_t *user)
     shown = shown[0] ? shown : text_of(user, "real_name");
     take_name(slack, user);
     user_name(slack, text_of(user, "id"), name);
-    if (slack->reading->options->user_names) {
-        chat_name_replace(slack->reading, slack->reading->options->user_names, name);
-        json_object_set_new(slack->names, text_of(user, "id"), json_string(name));
+    if (slack->reading->options->user_names && !user_rename(slack, text_of(user, "id"), name)) {
+        return false;
     }
     chat_name_clean(slice_of_text(shown), display_name);
     return chat_reading_profile(slack->reading, name, display_name, picture_of(profile));
@@ -251,6 +269,26 @@ static bool listing_note(struct slack *slack, const json_t *channel)
     return true;
 }
 
+/* A direct conversation is its two users', whose ids outlast their names. False: it has no id. */
+static bool source_name(const struct slack *slack, const json_t *channel, char *out_source)
+{
+    const json_t *members = json_object_get(channel, "members");
+    const char *first = json_string_value(json_array_get(members, 0));
+    const char *second = json_string_value(json_array_get(members, 1));
+    char name[NAME_BYTES];
+    if (text_of(channel, "name")[0]) {
+        snprintf(out_source, NAME_BYTES, "slack:%s", text_of(channel, "id"));
+        return text_of(channel, "id")[0] != '\0';
+    }
+    if (!first || !second || !direct_name(slack, channel, name)) {
+        return false;
+    }
+    const bool is_sorted = strcmp(first, second) < 0;
+    snprintf(out_source, NAME_BYTES, "slack:%s,%s", is_sorted ? first : second,
+             is_sorted ? second : first);
+    return true;
+}
+
 /* The first one becomes the owner: the creator, if still there. False: no memory. */
 static bool take_members(struct slack *slack, json_t *channel)
 {
@@ -266,8 +304,7 @@ static bool take_members(struct slack *slack, json_t *channel)
         /* By their number, two members would make it a direct conversation. */
         const bool is_small = text_of(channel, "name")[0] && json_array_size(members) <= 2;
         char source[NAME_BYTES];
-        snprintf(source, sizeof(source), "slack:%s", text_of(channel, "id"));
-        const bool has_source = text_of(channel, "name")[0] && text_of(channel, "id")[0];
+        const bool has_source = source_name(slack, channel, source);
         const struct chat_heading heading = {.members_are_all = true,
                                              .source = has_source ? source : NULL,
                                              .kind = is_small ? COLUMBA_KIND_GROUP

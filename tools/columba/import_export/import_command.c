@@ -340,6 +340,59 @@ static void remove_members(struct import *import)
     }
 }
 
+/* The id only protects later imports, so this one goes on without it. */
+static void source_landed(struct flight *flight, struct columba_future *future, void *user)
+{
+    struct job *job = user;
+    (void)flight;
+    if (columba_future_code(future) != COLUMBA_ERROR_OK &&
+        columba_future_code(future) != COLUMBA_ERROR_NOT_SUPPORTED) {
+        tool_warn(job->import->tool, "importing %s: cannot store its Slack id: %s",
+                  job->import->log.conversations[job->conversation].name,
+                  columba_future_error(future)->text);
+    }
+    free(job);
+}
+
+/* Creating a conversation that exists sets no field. */
+static void source_add(struct import *import, size_t number,
+                       const struct columba_conversation *stored)
+{
+    const struct chat_conversation *conversation = &import->log.conversations[number];
+    struct columba_attribute fields[COLUMBA_FIELDS_MAX + 2] = {
+        {IMPORT_SOURCE_FIELD, conversation->settings.source}};
+    if (!conversation->settings.source || conversation->message_count == 0 ||
+        import->lacks_fields) {
+        return;
+    }
+    for (size_t i = 0; stored->fields[i].name; i++) {
+        if (i == COLUMBA_FIELDS_MAX || strcmp(stored->fields[i].name, IMPORT_SOURCE_FIELD) == 0) {
+            return;
+        }
+        fields[i + 1] = stored->fields[i];
+    }
+    const struct columba_conversation_change change = {
+        .size = sizeof(change), .conversation = conversation->name, .fields = fields};
+    struct job *job = malloc(sizeof(*job));
+    if (job) {
+        *job = (struct job){.import = import, .conversation = number};
+    }
+    struct flight *flight = &import->flight;
+    if (!job || !flight_submit(flight, columba_conversation_set(flight->client, &change, NULL), 0,
+                               source_landed, job)) {
+        job_drop(import, job);
+    }
+}
+
+static void channel_landed(struct flight *flight, struct columba_future *future, void *user)
+{
+    const struct job *job = user;
+    if (columba_future_conversation(future)) {
+        source_add(job->import, job->conversation, columba_future_conversation(future));
+    }
+    job_landed(flight, future, user);
+}
+
 static void find_channels(struct import *import)
 {
     step_begin(import, "channels", import->log.conversation_count);
@@ -348,7 +401,7 @@ static void find_channels(struct import *import)
             submit(import,
                    columba_conversation_get(import->flight.client,
                                             import->log.conversations[i].name, NULL),
-                   0, i, 1, job_landed);
+                   0, i, 1, channel_landed);
         }
     }
     step_end(import);

@@ -6,6 +6,7 @@
 #include "base/assert.h"
 #include "tools/columba/columba_commands.h"
 #include "tools/columba/import_export/import_members.h"
+#include "tools/columba/import_export/import_repeats.h"
 #include "tools/import/alignment/chat_alignment.h"
 #include "tools/import/alignment/chat_history.h"
 #include "tools/import/alignment/chat_renames.h"
@@ -105,13 +106,20 @@ static enum match source_compare(struct search *search,
 
 static void clash_report(struct search *search, const char *name)
 {
+    search->has_failed = true;
+    if (is_direct(name)) {
+        tool_say(search->tool,
+                 "importing %s: the stored conversation is that of other Slack users with these "
+                 "names; give the new user another name, with --rename-user FROM=TO",
+                 name);
+        return;
+    }
     tool_say(search->tool,
              "importing %s: the stored conversation of this name is another chat; give the new "
              "'%s' another name, with %s",
              name, name,
              strcmp(search->log->format, "slack") == 0 ? "--rename-channel FROM=TO"
                                                        : "--conversation");
-    search->has_failed = true;
 }
 
 enum name_state { NAME_STORED, NAME_NEW, NAME_TAKEN /* by another chat */ };
@@ -152,6 +160,22 @@ static json_t *inbox_of(struct search *search, const char *user)
     return inbox;
 }
 
+/* WhatsApp's times depend on --timezone and --date-order, so a renamed chat may share none. */
+static enum match shift_match(struct search *search, const struct chat_conversation *conversation,
+                              const char *stored)
+{
+    bool has_same_members = false;
+    bool is_shifted = false;
+    if (strcmp(search->log->format, "whatsapp") != 0 || search->has_failed) {
+        return MATCH_NONE;
+    }
+    search->has_failed =
+        !import_members_compare(search->tool, conversation, stored, &has_same_members) ||
+        (has_same_members &&
+         !import_repeats_find_shift(search->tool, search->log, conversation, stored, &is_shifted));
+    return is_shifted ? MATCH_DOUBTFUL : MATCH_NONE;
+}
+
 /* A WhatsApp chat needs both a dialogue and the same members. Slack's message ids match too, so
  * either is enough there. Those prove nothing alone: they are unique only within a channel. */
 static enum match match_of(struct search *search, const struct chat_conversation *conversation,
@@ -162,11 +186,14 @@ static enum match match_of(struct search *search, const struct chat_conversation
     }
     const enum match source = source_compare(search, conversation, stored);
     if (source != MATCH_DOUBTFUL) {
-        return source;
+        return source == MATCH_PROVEN && is_direct(stored) ? MATCH_DOUBTFUL : source;
     }
     enum chat_overlap overlap = OVERLAP_NONE;
-    if (!overlap_read(search, conversation, stored, &overlap) || overlap == OVERLAP_NONE) {
+    if (!overlap_read(search, conversation, stored, &overlap)) {
         return MATCH_NONE;
+    }
+    if (overlap == OVERLAP_NONE) {
+        return shift_match(search, conversation, stored);
     }
     if (is_direct(stored)) { /* its name is made of its users' names, so it cannot continue */
         return overlap >= OVERLAP_MOST ? MATCH_DOUBTFUL : MATCH_NONE;
@@ -228,7 +255,7 @@ static void candidates_try(struct search *search, struct chat_conversation *conv
     }
     if (doubtful != NULL && is_direct(doubtful) && !search->has_failed) {
         tool_say(search->tool,
-                 "importing %s: its messages are already stored in '%s', so a user was renamed; "
+                 "importing %s: it is already stored as '%s', so a user was renamed; "
                  "pass --rename-user with the export's name and the stored one, as FROM=TO",
                  conversation->name, doubtful);
         search->has_failed = true;
