@@ -170,6 +170,11 @@ static bool is_same_line(const struct chat_message *a, const struct chat_message
             strcmp(a->media_url ? a->media_url : "", b->media_url ? b->media_url : "") == 0);
 }
 
+uint32_t chat_message_logs(const struct chat_message *message)
+{
+    return message->merged_logs | 1u << message->log_number % 32;
+}
+
 /* Two overlapping exports may lie in one folder. A line stands for one of each other file. */
 static bool overlap_merge(struct chat_message *messages, size_t count,
                           const struct chat_message *line)
@@ -179,10 +184,12 @@ static bool overlap_merge(struct chat_message *messages, size_t count,
          back++) {
         struct chat_message *earlier = &messages[count - back];
         if (earlier->log_number != line->log_number && is_same_line(earlier, line)) {
+            const uint32_t logs = chat_message_logs(earlier);
             if (line->file != 0 || earlier->file == 0) {
                 *earlier = *line;
             }
             earlier->log_number = line->log_number;
+            earlier->merged_logs = logs;
             return true;
         }
     }
@@ -218,7 +225,7 @@ static bool drift_merge(struct chat_message *messages, size_t count,
     }
     twin->ts_ms = before.ts_ms;
     twin->log_number = line->log_number;
-    twin->merged_logs = before.merged_logs | 1u << before.log_number % 32;
+    twin->merged_logs = chat_message_logs(&before);
     return true;
 }
 
@@ -240,10 +247,12 @@ static bool edit_merge(struct chat_message *messages, size_t count, const struct
     if (version == NULL) {
         return false;
     }
+    const uint32_t logs = chat_message_logs(version);
     if (whatsapp_may_be_edited(line->text)) {
         *version = *line;
     }
     version->log_number = line->log_number;
+    version->merged_logs = logs;
     return true;
 }
 

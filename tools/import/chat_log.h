@@ -237,6 +237,8 @@ uint32_t chat_id_hash(const struct columba_id *id);
 uint32_t chat_hash(struct slice what, const char *sender);
 /* Whether a text with this XXH3 hash is the message's, in any form that an import stores. */
 bool chat_message_has_text(const struct chat_message *message, uint64_t text_hash);
+/* A bit for each of the input's files, modulo 32, that has the message. */
+uint32_t chat_message_logs(const struct chat_message *message);
 /* Gives a message the id of its time and place. */
 void chat_message_make_id(struct chat_message *message);
 /* Messages in the order of ids, after places have changed. */

@@ -7,6 +7,7 @@
 #include "base/assert.h"
 #include "tools/import/alignment/chat_history.h"
 #include "tools/import/chat_options.h"
+#include "tools/import/text_repair.h"
 
 /* Of the names in one message, which must leave space for its advice. */
 #define NAMES_BYTES 400U
@@ -108,6 +109,15 @@ static void question_ask(struct import_access *access, const char *conversation)
 static void conversation_judge(struct import_access *access, const char *conversation)
 {
     const struct import_members *members = &access->members;
+    if (members->are_all) {
+        users_report(access, conversation, members->former, tool_warn,
+                     "these are members in the export, but have left the stored conversation and "
+                     "stay out until you run 'columba members add'");
+    }
+    if (access->choice == IMPORT_READERS_STORED) {
+        users_report(access, conversation, members->newcomers, tool_warn,
+                     "--readers stored does not add");
+    }
     if (access->choice == IMPORT_READERS_EXPORT) {
         users_report(access, conversation, members->absent, tool_warn, "--readers export removes");
         return;
@@ -128,8 +138,8 @@ static void conversation_judge(struct import_access *access, const char *convers
 bool import_access_check(struct import_access *access, struct chat_conversation *conversation)
 {
     COLUMBA_ASSERT(!access->log->is_rewound);
-    const bool are_all = import_members_are_all(access->log, conversation);
-    if (!are_all && !access->lists_members && access->choice == IMPORT_READERS_ASK) {
+    if (!import_members_may_be_all(access->log, conversation) && !access->lists_members &&
+        access->choice == IMPORT_READERS_ASK) {
         import_members_clear(&access->members);
         return true;
     }
@@ -143,8 +153,9 @@ bool import_access_check(struct import_access *access, struct chat_conversation 
     if (!import_members_read(&access->members, access->tool, access->log, conversation)) {
         return false;
     }
-    if (are_all && access->choice == IMPORT_READERS_ASK && !access->has_unexported &&
-        json_object_size(access->members.newcomers) > 0 && !unexported_find(access, conversation)) {
+    if (access->members.are_all && access->choice == IMPORT_READERS_ASK &&
+        !access->has_unexported && json_object_size(access->members.newcomers) > 0 &&
+        !unexported_find(access, conversation)) {
         return false;
     }
     if (conversation->until_ms == 0) {
@@ -152,6 +163,81 @@ bool import_access_check(struct import_access *access, struct chat_conversation 
     }
     return true;
 }
+
+/* ---- between the files of one input ---- */
+
+static uint32_t files_of(const json_t *entry)
+{
+    return (uint32_t)json_integer_value(entry);
+}
+
+static bool files_note(struct import_access *access, const struct chat_conversation *conversation)
+{
+    json_t *senders = json_child(access->log->renames, "files of senders");
+    json_t *sets = json_child(access->log->renames, "files of messages");
+    int failure = 0;
+    for (size_t i = 0; i < conversation->message_count; i++) {
+        const struct chat_message *message = &conversation->messages[i];
+        const uint32_t files = chat_message_logs(message);
+        const uint32_t all = files | files_of(json_object_get(senders, message->sender));
+        failure |= json_object_set_new_nocheck(senders, message->sender, json_integer(all));
+        failure |= json_object_setn_new_nocheck(sets, (const char *)&files, sizeof(files),
+                                                json_integer(files));
+    }
+    return failure == 0;
+}
+
+/* Whether some message is in none of the files in which this member has written. */
+static bool reads_other_file(const struct chat_log *log, const struct chat_member *member)
+{
+    const json_t *senders = json_object_get(log->renames, "files of senders");
+    const uint32_t own = files_of(json_object_get(senders, member->name));
+    json_t *sets = json_object_get(log->renames, "files of messages");
+    const char *unused;
+    const json_t *files;
+    json_object_foreach(sets, unused, files)
+    {
+        if (own != 0 && (files_of(files) & own) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool import_access_check_files(struct import_access *access,
+                               const struct chat_conversation *conversation)
+{
+    const struct chat_log *log = access->log;
+    COLUMBA_ASSERT(!log->is_rewound);
+    if (!log->has_several_files || !log->is_named_by_option ||
+        access->choice == IMPORT_READERS_BOTH ||
+        (strcmp(log->format, "whatsapp") != 0 && strcmp(log->format, "telegram") != 0)) {
+        return true;
+    }
+    json_t *users = json_object();
+    bool has_memory = files_note(access, conversation);
+    for (size_t i = 0; conversation->until_ms == 0 && i < conversation->member_count; i++) {
+        const struct chat_member *member = &conversation->members[i];
+        if (!member->has_left && reads_other_file(log, member)) {
+            has_memory &= json_object_set_new_nocheck(users, member->name, json_true()) == 0;
+        }
+    }
+    if (!has_memory) {
+        tool_say(access->tool, "out of memory");
+    } else if (json_object_size(users) > 0) {
+        access->questions++;
+        users_report(access, conversation->name, users, tool_say,
+                     "these would read messages from files in which they do not occur");
+        tool_say(access->tool,
+                 "importing %s: import each file alone with a --conversation of its own, or pass "
+                 "--readers both if all files are of one chat",
+                 conversation->name);
+    }
+    json_decref(users);
+    return has_memory;
+}
+
+/* ---- while writing ---- */
 
 bool import_access_withhold(struct import_access *access, struct chat_conversation *conversation)
 {

@@ -35,6 +35,11 @@ struct import_access {
     bool has_unexported; /* stored messages that the export lacks */
 };
 
+/* For files that --conversation puts together. Call it for every part of a conversation, before
+ * import_align. It needs no cluster. False: failed (reported). */
+bool import_access_check_files(struct import_access *access,
+                               const struct chat_conversation *conversation);
+
 /* All of these come after import_align, and return false after a reported failure. */
 
 /* Call it for every part of a conversation. After the last, it has counted its questions. */

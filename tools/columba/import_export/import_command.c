@@ -607,6 +607,11 @@ static bool part_align(struct import *import)
 static bool part_check(struct import *import)
 {
     const bool is_compared = import->report.is_compared;
+    for (size_t i = 0; i < import->log.conversation_count; i++) {
+        if (!import_access_check_files(&import->access, &import->log.conversations[i])) {
+            return false;
+        }
+    }
     if (is_compared && !part_align(import)) {
         return false;
     }
@@ -847,7 +852,8 @@ enum tool_exit import_command(struct tool *tool, int argc, const char **argv)
          "stored (add nobody) or both (default: stop if anybody would gain access)",
          "WHO"},
         {"overlap", 0, POPT_ARG_STRING, &way.overlap, 0,
-         "messages that look new within a stored period: add or skip (default: stop if many may be "
+         "messages that look new but are like stored ones: add or skip (default: stop if many may "
+         "be "
          "duplicates)",
          "WHAT"},
         {"without-files", 0, POPT_ARG_NONE, &way.skips_files, 0,

@@ -1,12 +1,13 @@
 #include "tools/columba/import_export/import_members.h"
 
 #include <string.h>
+#include <strings.h>
 
 #include "base/assert.h"
 #include "tools/columba/columba_commands.h"
 
-bool import_members_are_all(const struct chat_log *log,
-                            const struct chat_conversation *conversation)
+bool import_members_may_be_all(const struct chat_log *log,
+                               const struct chat_conversation *conversation)
 {
     if (strcmp(log->format, "slack") == 0 || strcmp(log->format, "telegram") == 0 ||
         strcmp(log->format, "whatsapp") == 0) {
@@ -17,9 +18,9 @@ bool import_members_are_all(const struct chat_log *log,
            (conversation->members_are_all && conversation->owner != NULL);
 }
 
-static bool name_add(struct tool *tool, json_t *names, const char *name)
+static bool name_add(struct tool *tool, json_t *names, const char *name, json_t *value)
 {
-    if (json_object_set_new_nocheck(names, name, json_true()) != 0) {
+    if (json_object_set_new_nocheck(names, name, value) != 0) {
         tool_say(tool, "out of memory");
         return false;
     }
@@ -28,7 +29,7 @@ static bool name_add(struct tool *tool, json_t *names, const char *name)
 
 static bool stored_add(struct tool *tool, void *names, const struct columba_member *member)
 {
-    return name_add(tool, names, member->name);
+    return name_add(tool, names, member->name, json_integer((json_int_t)member->joined_at_ms));
 }
 
 /* The alignment has looked only for conversations that have messages. */
@@ -58,7 +59,39 @@ static bool outsider_add(struct import_members *members, struct tool *tool,
     const bool is_known =
         is_new || tool_wait(tool, future, "reading the members of %s", conversation);
     columba_future_destroy(future);
-    return is_known && name_add(tool, is_new ? members->newcomers : members->former, user);
+    return is_known &&
+           name_add(tool, is_new ? members->newcomers : members->former, user, json_true());
+}
+
+/* A private IRC log is named after one of its two users. Any other log may be a day of a channel,
+ * whose senders change from day to day. */
+static bool is_private_log(const struct chat_conversation *conversation, json_t *stored)
+{
+    size_t exported_others = 0;
+    size_t stored_others = 0;
+    const char *name;
+    const json_t *unused;
+    for (size_t i = 0; i < conversation->member_count; i++) {
+        exported_others += strcasecmp(conversation->members[i].name, conversation->name) != 0;
+    }
+    json_object_foreach(stored, name, unused)
+    {
+        stored_others += strcasecmp(name, conversation->name) != 0;
+    }
+    const bool has_nick =
+        exported_others < conversation->member_count || stored_others < json_object_size(stored);
+    return has_nick && exported_others == 1 && stored_others == 1;
+}
+
+static bool is_other_private_log(const struct chat_conversation *conversation, json_t *stored)
+{
+    for (size_t i = 0; i < conversation->member_count; i++) {
+        const char *name = conversation->members[i].name;
+        if (strcasecmp(name, conversation->name) != 0 && json_object_get(stored, name) == NULL) {
+            return is_private_log(conversation, stored);
+        }
+    }
+    return false;
 }
 
 bool import_members_read(struct import_members *members, struct tool *tool,
@@ -78,8 +111,10 @@ bool import_members_read(struct import_members *members, struct tool *tool,
     if (!command_each_member(tool, conversation->name, NULL, stored_add, members->stored)) {
         return false;
     }
-    if (import_members_are_all(log, conversation) &&
-        json_object_update(members->absent, members->stored) != 0) {
+    members->are_all =
+        import_members_may_be_all(log, conversation) &&
+        (strcmp(log->format, "irc") != 0 || is_other_private_log(conversation, members->stored));
+    if (members->are_all && json_object_update(members->absent, members->stored) != 0) {
         tool_say(tool, "out of memory");
         return false;
     }

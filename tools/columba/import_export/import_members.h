@@ -9,16 +9,17 @@
 
 /* A conversation's users, by where they stand. Each is an object whose keys are names. */
 struct import_members {
-    json_t *stored;    /* the current members */
+    json_t *stored;    /* the current members, with the time at which each joined */
     json_t *absent;    /* of those: not members in the export, if it shows all members */
     json_t *newcomers; /* the export's members who never were members here */
     json_t *former;    /* the export's members who have left since */
+    bool are_all;      /* the export shows who may read the conversation */
 };
 
-/* Whether the export shows who may read the conversation. JSON Lines, a table or an IRC channel's
- * log may be any part of it, with only some of the senders. */
-bool import_members_are_all(const struct chat_log *log,
-                            const struct chat_conversation *conversation);
+/* Whether the export may show who can read the conversation. JSON Lines, a table or an IRC
+ * channel's log may be any part of it, with only some of the senders. */
+bool import_members_may_be_all(const struct chat_log *log,
+                               const struct chat_conversation *conversation);
 
 /* These return false after a reported failure. */
 

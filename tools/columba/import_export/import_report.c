@@ -144,9 +144,12 @@ static bool conversation_add(struct import_report *report, const struct import_a
     } else if (report->is_dry) {
         is_added = readers_add(report->tool, &report->readers, conversation->name, users);
     }
-    report->outsiders += json_object_size(users[STANDING_OUTSIDER]);
     for (size_t i = 0; i < conversation->member_count; i++) {
-        report->members += !conversation->members[i].has_left;
+        const struct chat_member *member = &conversation->members[i];
+        const enum standing standing = standing_of(access, member->name, member);
+        report->outsiders += member->has_left && standing == STANDING_OUTSIDER;
+        report->members +=
+            !member->has_left && (standing == STANDING_MEMBER || !access->members.are_all);
     }
     if (report->conversations < IMPORT_NAMES_SHOWN) {
         snprintf(report->names[report->conversations], sizeof(report->names[0]), "%s",

@@ -599,7 +599,8 @@ static bool senders_check(struct tool *tool, const struct chat_conversation *con
 }
 
 /* A name that comes from the file's may be that of other people's conversation. */
-static bool namesake_check(struct tool *tool, struct chat_conversation *conversation)
+static bool namesake_check(struct tool *tool, const struct chat_log *log,
+                           struct chat_conversation *conversation)
 {
     enum tool_exit ignored;
     if (!conversation->settings.is_name_guessed) {
@@ -612,8 +613,14 @@ static bool namesake_check(struct tool *tool, struct chat_conversation *conversa
     conversation->exists = columba_future_wait(found) != COLUMBA_ERROR_UNKNOWN_CONVERSATION;
     columba_future_destroy(found);
     bool are_equal = !conversation->exists;
-    if (conversation->exists &&
-        !import_members_compare(tool, conversation, conversation->name, &are_equal)) {
+    struct import_members members = {0};
+    const bool is_read =
+        !conversation->exists ||
+        (import_members_read(&members, tool, log, conversation) &&
+         import_members_compare(tool, conversation, conversation->name, &are_equal));
+    are_equal |= !members.are_all;
+    import_members_clear(&members);
+    if (!is_read) {
         return false;
     }
     if (!are_equal) {
@@ -631,7 +638,7 @@ enum tool_exit live_import(struct tool *tool, struct chat_log *log,
 {
     for (size_t i = 0; i < log->conversation_count; i++) {
         if ((!options->admits_senders && !senders_check(tool, &log->conversations[i])) ||
-            !namesake_check(tool, &log->conversations[i])) {
+            !namesake_check(tool, log, &log->conversations[i])) {
             return TOOL_FAILED;
         }
     }

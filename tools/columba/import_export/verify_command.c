@@ -223,6 +223,65 @@ static uint64_t members_point_out(struct verify *verify,
     return count;
 }
 
+/* An export cannot know who joins after its end. */
+static void late_members_drop(struct verify *verify, const struct chat_conversation *conversation,
+                              json_t *absent)
+{
+    const size_t count = conversation->message_count;
+    const uint64_t end_ms = count > 0
+                                ? columba_message_id_unix_ms(&conversation->messages[count - 1].id)
+                                : conversation->created_at_ms;
+    const size_t before = json_object_size(absent);
+    const char *name;
+    const json_t *joined_ms;
+    void *next;
+    json_object_foreach_safe(absent, next, name, joined_ms)
+    {
+        if ((uint64_t)json_integer_value(joined_ms) > end_ms) {
+            json_object_del(absent, name);
+        }
+    }
+    if (json_object_size(absent) < before) {
+        tool_warn(verify->tool, "%s: %zu members joined after the file's last message",
+                  conversation->name, before - json_object_size(absent));
+    }
+}
+
+/* Leaving after the import is no difference. But a member whom Slack lists must be able to read the
+ * file's last message. Other exports only infer their members, and the operator corrects those. */
+static void former_members_compare(struct verify *verify,
+                                   const struct chat_conversation *conversation, json_t *former)
+{
+    if (strcmp(verify->log.format, "slack") != 0 || !conversation->members_are_all ||
+        conversation->message_count == 0) {
+        return;
+    }
+    const struct chat_message *last = &conversation->messages[conversation->message_count - 1];
+    const char *name;
+    const json_t *unused;
+    void *next;
+    json_object_foreach_safe(former, next, name, unused)
+    {
+        const struct columba_id after = chat_id_before(last->ts_ms);
+        const struct columba_history_read read = {.conversation = conversation->name,
+                                                  .after = &after,
+                                                  .limit = 1,
+                                                  .oldest_first = true,
+                                                  .reader = name};
+        struct columba_future *future = columba_history(verify->tool->client, &read, NULL);
+        verify->has_failed = !tool_wait(verify->tool, future, "reading %s", conversation->name);
+        if (!verify->has_failed && columba_future_history(future)->count > 0) {
+            json_object_del(former, name);
+        }
+        columba_future_destroy(future);
+        if (verify->has_failed) {
+            return;
+        }
+    }
+    verify->members_missing += members_point_out(
+        verify, conversation, former, "has left, and cannot read the file's last message");
+}
+
 static void compare_members(struct verify *verify)
 {
     struct import_members members = {0};
@@ -234,10 +293,12 @@ static void compare_members(struct verify *verify)
         verify->has_failed =
             !import_members_read(&members, verify->tool, &verify->log, conversation);
         if (!verify->has_failed) {
+            late_members_drop(verify, conversation, members.absent);
             verify->members_missing +=
                 members_point_out(verify, conversation, members.newcomers, "missing");
             verify->members_extra +=
                 members_point_out(verify, conversation, members.absent, "not a member in the file");
+            former_members_compare(verify, conversation, members.former);
         }
     }
     import_members_clear(&members);
