@@ -1,7 +1,6 @@
 /*
  * Ids and timestamps that lead the clock, by a key: what must still be exceeded although the time
- * has not got there. A value needs no entry once the clock has passed it, so with good clocks the
- * table holds only the current millisecond.
+ * has not got there. A value needs no entry once the clock has passed it and cannot step back.
  *
  * It is set-associative. A full set drops the value that the clock will pass first.
  */

@@ -15,8 +15,8 @@ static void message_note(struct client *client, const struct id *conversation,
                          const struct id *message)
 {
     const uint64_t now_ms = nodes_clock_unix_ms(&client->clock, client->now_ms);
-    /* The median of the nodes' clocks may step back a little. */
-    const uint64_t from_ms = now_ms > CLOCK_WARN_MS ? now_ms - CLOCK_WARN_MS : 0;
+    /* The median of the nodes' clocks may step back by as much as they differ. */
+    const uint64_t from_ms = now_ms > CLOCK_AHEAD_MAX_MS ? now_ms - CLOCK_AHEAD_MAX_MS : 0;
     leads_note(&client->leads, leads_key(conversation), message, from_ms, now_ms + LEAD_MAX_MS);
 }
 

@@ -41,10 +41,8 @@ bool call_order_check(struct core *core, struct op *op, const struct call_time *
     }
     core->counters.calls_overtaken++;
     core->counters.refused++;
-    op->status = (struct message_status){
-        .error = call->is_of_frame ? ERR_TIMEOUT : ERR_TOO_LATE,
-        .text = slice_of_text("what this call would change was changed after the call was made, "
-                              "so nothing was written: make a new call")};
+    op->status = (struct message_status){.error = call->is_of_frame ? ERR_TIMEOUT : ERR_TOO_LATE,
+                                         .text = slice_of_text(CALL_OVERTAKEN_TEXT)};
     if (call->is_of_frame) {
         /* The client follows the clock of the response. */
         (void)hlc_follow(&core->hlc, replaced, core->unix_ms, CLOCK_CLIENT_DRAG_MAX_MS);

@@ -24,6 +24,10 @@
 #include "node/core/machine/op.h"
 #include "node/store/row/row.h"
 
+#define CALL_OVERTAKEN_TEXT                                                                        \
+    "what this call would change was changed after the call was made, so nothing was written: "    \
+    "make a new call"
+
 struct call_time {
     uint64_t stamp;   /* 0: unknown or implausible, so nothing overtakes the call */
     bool is_of_frame; /* the request has no `called` */

@@ -21,6 +21,7 @@ struct copy {
     struct list link;
     struct copies *copies;
     uint16_t keyspace;
+    bool needs_clocks; /* only its time tells that it is a copy */
     size_t size;
     uint8_t frame[];
 };
@@ -53,7 +54,7 @@ static void copy_send(void *context, uint64_t argument)
     struct copy *copy = context;
     struct copies *copies = copy->copies;
     struct world *world = copies->world;
-    if (!world->is_calm && !world->is_over) {
+    if (!world->is_calm && !world->is_over && !(copy->needs_clocks && world->has_wild_clocks)) {
         const uint16_t host = (uint16_t)random_under(&copies->random, world->plan.node_count);
         trace_note(&world->trace, "a late copy goes to host %u", host);
         struct frame header;
@@ -75,10 +76,15 @@ static bool has_definitely_failed(const struct message *answer)
            !answer->status.outcome_unknown;
 }
 
-static bool is_untimed(const struct message *request)
+static bool is_ordered(const struct message *request)
 {
     const struct request_kind *kind = request_kind_of(request->type);
-    return kind != NULL && kind->repeat == REQUEST_REPEAT_ORDERED && request_called(request) == 0;
+    return kind != NULL && kind->repeat == REQUEST_REPEAT_ORDERED;
+}
+
+static bool is_untimed(const struct message *request)
+{
+    return is_ordered(request) && request_called(request) == 0;
 }
 
 /* Hosts know a user's identity by the endpoint, so the copy would have a service's rights. And an
@@ -109,7 +115,10 @@ void copies_offer(struct copies *copies, const struct ended_call *call, uint32_t
     }
     struct copy *copy = malloc(sizeof(*copy) + call->frame.size);
     COLUMBA_ASSERT(copy != NULL);
-    *copy = (struct copy){.copies = copies, .keyspace = call->keyspace, .size = call->frame.size};
+    *copy = (struct copy){.copies = copies,
+                          .keyspace = call->keyspace,
+                          .needs_clocks = is_ordered(&request),
+                          .size = call->frame.size};
     memcpy(copy->frame, call->frame.data, call->frame.size);
     list_append(&copies->waiting, &copy->link);
     const uint64_t most_us = DELAY_MAX_US >> random_under(&copies->random, DELAY_HALVINGS);

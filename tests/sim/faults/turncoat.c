@@ -241,7 +241,11 @@ static struct message answer_of(struct turncoat *turncoat)
     const struct id owner = user_id(OWNER);
     const struct id quiz = conversation_id(QUIZ);
     const struct id answer = agent_message_id_in(&turncoat->owner, &owner, &quiz);
-    if (id_compare(&answer, &turncoat->question) <= 0 && !turncoat->world->has_wild_clocks) {
+    /* The nodes would reject an id that is further ahead, so the guarantee ends there. */
+    const bool is_in_reach =
+        message_id_unix_ms(&turncoat->question) < message_id_unix_ms(&answer) + CLOCK_AHEAD_MAX_MS;
+    if (id_compare(&answer, &turncoat->question) <= 0 && is_in_reach &&
+        !turncoat->world->has_wild_clocks) {
         findings_add(&turncoat->world->findings, "an answer sorts before its question");
     }
     return send_of(turncoat, QUIZ, OWNER, answer);

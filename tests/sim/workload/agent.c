@@ -349,7 +349,8 @@ void agent_lose(struct agent *agent, const struct message *request)
     size_t size;
     agent_now(agent);
     if (request_kind_of(lost.type)->repeat == REQUEST_REPEAT_ORDERED) {
-        request_called_set(&lost, client_clock(agent->client));
+        /* Giving up takes a moment, and stamps above a fast clock order only milliseconds. */
+        request_called_set(&lost, client_clock(agent->client) - hlc_of_unix_ms(1));
     }
     uint8_t *bytes = frame_make(agent, &lost, 0, &size);
     copy_offer(agent, slice_of(bytes, size), NULL, 1000);

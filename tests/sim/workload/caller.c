@@ -5,6 +5,7 @@
 #include "base/assert.h"
 #include "base/limits.h"
 #include "client/core/answer.h"
+#include "node/core/coordinator/call_order.h"
 #include "proto/codec.h"
 #include "tests/sim/faults/copies.h"
 #include "tests/sim/host/host.h"
@@ -235,6 +236,42 @@ static void check_answer(struct caller *caller, const struct call *call,
     }
 }
 
+static void time_is_up(void *context, uint64_t request_id)
+{
+    struct caller *caller = context;
+    list_for_each(node, &caller->calls)
+    {
+        struct call *call = container_of(node, struct call, node);
+        if (call->request_id == request_id) {
+            call_end(caller, call, NULL);
+            return;
+        }
+    }
+}
+
+/* As a library of 0.5.0 does after this TIMEOUT, with the clock that the response has advanced.
+ * Where there are faults, the workloads deal with the error themselves. */
+static bool overtaken_repeat(struct caller *caller, struct call *call, const struct message *answer)
+{
+    if (!is_unhindered(caller->world, call) || answer->type != MESSAGE_STATUS ||
+        answer->status.error != ERR_TIMEOUT ||
+        !slice_equal(answer->status.text, slice_of_text(CALL_OVERTAKEN_TEXT))) {
+        return false;
+    }
+    struct message request;
+    (void)caller_frame_decode(slice_of(call->bytes, call->size), &caller->arena, &request);
+    struct call *again = encode(caller, &request, clock_tick(caller));
+    COLUMBA_ASSERT(again->size == call->size);
+    memcpy(call->bytes, again->bytes, call->size);
+    call->request_id = again->request_id;
+    call->is_sent = false;
+    free(again);
+    schedule_after(&caller->world->schedule, CALLER_UNHINDERED_MAX_US, time_is_up, caller,
+                   call->request_id);
+    send_waiting(caller, call->host);
+    return true;
+}
+
 static void take_answer(struct caller *caller, const struct frame *frame,
                         const struct message *answer)
 {
@@ -243,7 +280,9 @@ static void take_answer(struct caller *caller, const struct frame *frame,
         struct call *call = container_of(node, struct call, node);
         if (call->request_id == frame->request_id) {
             check_answer(caller, call, answer);
-            call_end(caller, call, answer);
+            if (!overtaken_repeat(caller, call, answer)) {
+                call_end(caller, call, answer);
+            }
             return;
         }
     }
@@ -323,19 +362,6 @@ void caller_clear(struct caller *caller)
     }
     list_init(&caller->calls);
     arena_clear(&caller->arena);
-}
-
-static void time_is_up(void *context, uint64_t request_id)
-{
-    struct caller *caller = context;
-    list_for_each(node, &caller->calls)
-    {
-        struct call *call = container_of(node, struct call, node);
-        if (call->request_id == request_id) {
-            call_end(caller, call, NULL);
-            return;
-        }
-    }
 }
 
 static void call_begin(struct caller *caller, uint16_t host, const struct message *request,

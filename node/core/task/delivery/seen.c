@@ -75,5 +75,7 @@ bool seen_confirms(const struct op *op, const struct id *user, const struct id *
     (void)stamp_find(op, position, &written);
     /* A timestamp from a clock that ran ahead would cover all messages until that time. */
     const bool is_past = hlc_unix_ms(written) <= now_ms;
-    return (is_past && arrived < written) || is_deleted(op, user, message);
+    /* Where a message seems to have arrived before it was made, the clocks order nothing. */
+    const bool clocks_agree = message_id_unix_ms(message) <= hlc_unix_ms(arrived) + CLOCK_WARN_MS;
+    return (is_past && clocks_agree && arrived < written) || is_deleted(op, user, message);
 }

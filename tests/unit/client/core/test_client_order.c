@@ -144,6 +144,26 @@ static void an_id_follows_what_it_replies_to_and_so_do_the_later_ones_there(void
     assert_true(id_compare(&other, &question) < 0);
 }
 
+static void an_id_follows_a_seen_one_after_the_nodes_clocks_have_stepped_back(void **state)
+{
+    (void)state;
+    const struct id none = {{0}};
+    struct client_request send = world_send_request(&conversation);
+    const struct id seen = message_id_make(world_unix_ms(&world, 0) - 2000, 5, &none);
+    send.message.send.message = seen;
+    assert_int_equal(world_do(&world, &send), COLUMBA_OK);
+    for (unsigned i = 0; i < world.node_count; i++) {
+        world.nodes[i].clock_ms = -8000;
+        world_cut(&world, i);
+        assert_int_equal(world_reach(&world, world_address(i)), COLUMBA_OK);
+    }
+    world_run(&world, 1500);
+    const struct id fresh = client_message_id(world.client, &sender);
+    const struct id next = client_message_id_in(world.client, &sender, &conversation, &none);
+    assert_true(id_compare(&fresh, &seen) < 0);
+    assert_true(id_compare(&seen, &next) < 0);
+}
+
 static void a_full_set_of_leads_drops_the_one_that_the_clock_passes_first(void **state)
 {
     (void)state;
@@ -168,6 +188,7 @@ int main(void)
         ORDER_TEST(an_overtaken_call_neither_pauses_nor_changes_its_node),
         ORDER_TEST(a_call_whose_time_the_caller_gave_is_not_made_again),
         ORDER_TEST(an_id_follows_what_it_replies_to_and_so_do_the_later_ones_there),
+        ORDER_TEST(an_id_follows_a_seen_one_after_the_nodes_clocks_have_stepped_back),
         cmocka_unit_test(a_full_set_of_leads_drops_the_one_that_the_clock_passes_first),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

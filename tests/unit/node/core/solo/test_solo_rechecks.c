@@ -183,6 +183,21 @@ static void a_late_message_behind_the_read_position_stays_due_until_it_is_delete
     assert_string_equal(recheck(), "obsolete;");
 }
 
+/* The newer message may have been stamped by that fast clock, long before this one arrived. */
+static void a_message_from_a_fast_clock_behind_the_read_position_stays_due(void **state)
+{
+    (void)state;
+    chat_start();
+    hello = id_at(solo.unix_ms + 5 * SECOND_MS, "ann");
+    const struct id newer = id_at(solo.unix_ms + 6 * SECOND_MS, "cy");
+    assert_asked(MESSAGE(SEND, .send = {chat, hello, text_of("ann", "early")}), COLUMBA_OK);
+    solo_wait(10);
+    assert_asked(MESSAGE(SEND, .send = {chat, newer, text_of("cy", "newer")}), COLUMBA_OK);
+    solo_wait(10);
+    ben_reads(newer);
+    assert_string_equal(recheck(), "t 0;");
+}
+
 static void a_recheck_that_fails_is_never_taken_for_obsolete(void **state)
 {
     (void)state;
@@ -256,6 +271,7 @@ int test_solo_rechecks(void)
         TEST(a_notification_that_is_due_gets_the_current_token_and_badge),
         TEST(each_cause_makes_a_notification_obsolete),
         TEST(a_late_message_behind_the_read_position_stays_due_until_it_is_deleted),
+        TEST(a_message_from_a_fast_clock_behind_the_read_position_stays_due),
         TEST(a_recheck_that_fails_is_never_taken_for_obsolete),
         TEST(a_replica_that_may_lag_does_not_take_a_missing_row_for_obsolete),
         TEST(a_replica_that_has_the_rows_decides_alone),
