@@ -103,7 +103,7 @@ static enum columba_error signature_verify(struct slice proof, const struct proo
     const struct slice context = reader_sized(&reader);
     const struct slice head = reader_bytes(&reader, reader_left(&reader));
     const uint8_t shown_type = type == CONTENT_TYPE_SYSTEM ? CONTENT_TYPE_TEXT : type;
-    if (reader.failed || claim->content.size <= CONTENT_TYPE_AT ||
+    if (reader.failed || head.size == 0 || claim->content.size <= CONTENT_TYPE_AT ||
         claim->content.data[CONTENT_TYPE_AT] != shown_type) {
         return ERR_WRONG_KEY;
     }

@@ -83,6 +83,8 @@ static void stamp_was_read(struct core *core, struct op *op)
     if (send->order.is_channel) {
         send->order.stamp = cell.timestamp;
         send->order.is_channel = cell.timestamp > op->admission->channel_since;
+    } else if (!send->order.audience.is_estimate) {
+        send->order.stamp = cell.timestamp; /* it may be a channel when its members are read */
     }
     fanout_begin(core, op, &send->order, NULL);
 }

@@ -9,6 +9,7 @@
 #include "tests/sim/faults/stutter.h"
 #include "tests/sim/workload/actor.h"
 #include "tests/sim/workload/caller.h"
+#include "tests/sim/workload/club.h"
 
 #define DELAY_MAX_US (60U * (uint64_t)MICROSECONDS_PER_SECOND)
 /* Each halving of the longest delay is as likely as any other, down to a millisecond. */
@@ -88,12 +89,14 @@ static bool is_untimed(const struct message *request)
 }
 
 /* Hosts know a user's identity by the endpoint, so the copy would have a service's rights. And an
- * untimed conditional write that is made twice is two writes to the judge of linearizability. */
+ * untimed conditional write that is made twice is two writes to the judge of linearizability. The
+ * club changes its retention, which a repeated send adopts (docs/reference/guarantees.md). */
 static bool is_exempt(const struct copies *copies, uint32_t endpoint, const struct message *request)
 {
     const struct id guest = community_identity(copies->world->community, endpoint);
     const struct id sender = stutter_identity(copies->world, endpoint, request);
     return !id_is_zero(&guest) || !id_is_zero(&sender) ||
+           (request->type == MESSAGE_SEND && club_owns(&request->send.conversation)) ||
            (request->type == MESSAGE_WIDE_CHANGE && is_untimed(request));
 }
 

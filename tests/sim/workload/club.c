@@ -494,3 +494,9 @@ void club_audit(struct club *club)
         inbox_begin(&club->errands[i], i);
     }
 }
+
+bool club_owns(const struct id *conversation)
+{
+    const struct id own = id_of_name(ID_CONVERSATION, club_name);
+    return id_equal(conversation, &own);
+}

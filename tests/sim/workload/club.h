@@ -41,6 +41,7 @@ bool club_is_quiet(const struct club *club);
 /* When all is calm: every guest's inbox is read once more. */
 void club_audit(struct club *club);
 
+bool club_owns(const struct id *conversation);
 const struct id *club_guest(const struct club *club, uint32_t guest);
 /* A guest's device was told this; `row`: NULL: without a message. */
 void club_told(struct club *club, const struct listener *device,

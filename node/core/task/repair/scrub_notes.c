@@ -18,6 +18,8 @@
 /* Hints on a node that is down are given up after so many times repair_pause: enough for a reboot.
  */
 #define HINTS_AWAITED_PAUSES 10U
+/* Until gossip has noticed, a node that crashed also looks alive and unreachable. */
+#define FAILURE_DETECTION_MS 8000U
 
 struct sent_note {
     uint16_t node;
@@ -340,7 +342,8 @@ static void absence_poll(struct core *core, uint16_t node)
         doubts_add_recent(core, node);
     }
     /* Other nodes still reach it, so it coordinates writes that it cannot send here. */
-    if (absent_ms >= pause_ms && cluster_is_alive(&core->cluster, node) && !peer->holds_hints) {
+    if (absent_ms >= MAX(pause_ms, FAILURE_DETECTION_MS) &&
+        cluster_is_alive(&core->cluster, node) && !peer->holds_hints) {
         hints_suspect(core, peer);
     }
     if (MIN(absent_ms, core->now_ms - peer->isolated_ms) >= HINTS_AWAITED_PAUSES * pause_ms) {

@@ -584,7 +584,7 @@ static void a_push_says_whom_to_wake_for_what_and_is_urgent_between_two(void **s
 
 static void ben_rules(const char *other, enum contact_rule rule)
 {
-    assert_asked(MESSAGE(CONTACT_SET, .contact_set = {TEXT("ben"), TEXT(other), rule, 0}),
+    assert_asked(MESSAGE(CONTACT_SET, .contact_set = {TEXT("ben"), TEXT(other), .rule = rule}),
                  COLUMBA_OK);
 }
 

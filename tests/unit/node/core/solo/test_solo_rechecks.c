@@ -146,9 +146,9 @@ static void cause_apply(enum cause cause)
                      COLUMBA_OK);
         break;
     case BLOCKED:
-        assert_asked(
-            MESSAGE(CONTACT_SET, .contact_set = {TEXT("ben"), TEXT("ann"), CONTACT_BLOCKED, 0}),
-            COLUMBA_OK);
+        assert_asked(MESSAGE(CONTACT_SET,
+                             .contact_set = {TEXT("ben"), TEXT("ann"), .rule = CONTACT_BLOCKED}),
+                     COLUMBA_OK);
         break;
     default:
         id_keyspace_set(&chat, 9);
