@@ -41,8 +41,6 @@ include(${ROOT}/tests/platform/cross.cmake OPTIONAL)
 
 if(SYSTEM STREQUAL wasm)
     target_compile_definitions(columba_options INTERFACE _WASI_EMULATED_GETPID)
-    # Pages download this. The time goes to libsodium and SQLite, which keep their options.
-    target_compile_options(columba_options INTERFACE -Oz)
     include(${ROOT}/client/platform/wasm/link.cmake)
     return()
 endif()

@@ -230,7 +230,7 @@ static struct message request_of(struct community *community, const struct messa
         return REQUEST(WIDE_READ, wide_read, .partition = report_partition(0));
     case SUSPEND:
     case LIFT:
-        return REQUEST(USER_SUSPEND, user_suspend, name, round->step == SUSPEND);
+        return REQUEST(USER_SUSPEND, user_suspend, name, .is_suspended = round->step == SUSPEND);
     default:
         community->sessions++;
         return REQUEST(SYNC, sync, owner, id_of_name(ID_DEVICE, name), community->sessions,

@@ -29,7 +29,7 @@ static struct message *import_of(const struct chat *chat)
     if (!chat->is_unread) {
         row->marker = chat->last;
     }
-    return message_kept(MESSAGE(INBOX_IMPORT, .inbox_import = {row, 1}));
+    return message_kept(MESSAGE(INBOX_IMPORT, .inbox_import = {.rows = row, 1}));
 }
 
 static struct message *news_of(struct chat *chat, bool is_unread)

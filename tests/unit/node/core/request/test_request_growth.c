@@ -83,7 +83,7 @@ static void chat_add(unsigned number)
     const struct id last = id_at(solo.unix_ms - DAY_MS + number, "guest");
     const struct message_inbox_import_row row = {ANN, conversation_of(name_of("chat", number)),
                                                  last, .marker = last};
-    assert_asked(MESSAGE(INBOX_IMPORT, .inbox_import = {&row, 1}), COLUMBA_OK);
+    assert_asked(MESSAGE(INBOX_IMPORT, .inbox_import = {.rows = &row, 1}), COLUMBA_OK);
     if (number == SMALL / 10) {
         middle_chat = row;
     }
@@ -100,7 +100,8 @@ static void thing_add(enum dimension dimension, unsigned number)
         send_text(conversation_make(name, "ann", "ben", NULL), "ann", "bye");
         break;
     case DEVICES:
-        assert_asked(MESSAGE(DEVICE_SET, .device_set = {TEXT("ann"), TEXT(name)}), COLUMBA_OK);
+        assert_asked(MESSAGE(DEVICE_SET, .device_set = {TEXT("ann"), .device = TEXT(name)}),
+                     COLUMBA_OK);
         break;
     case CONTACTS:
         assert_asked(
@@ -172,7 +173,7 @@ static void inbox_samples_add(void)
     SAMPLE(MARK_READ, mark_read, ANN, CLUB, .up_to = hello);
     SAMPLE(INBOX_SET, inbox_set, ANN, CLUB, .choices = INBOX_CHOICE_PINNED);
     SAMPLE(MARK_DELIVERED, mark_delivered, ANN, &mark, .mark_count = 1);
-    SAMPLE(INBOX_IMPORT, inbox_import, &middle_chat, 1);
+    SAMPLE(INBOX_IMPORT, inbox_import, .rows = &middle_chat, 1);
 }
 
 static void conversation_samples_add(void)
@@ -232,11 +233,11 @@ static void row_samples_add(void)
     const struct id rows = id_of_name(ID_WIDE, TEXT("rows"));
     const struct slice city = column_of("city", TEXT("Lima"), 0);
     SAMPLE(RECORDS_READ, records_read, .limit = PAGE);
-    SAMPLE(RECORDS_MERGE, records_merge, slice_of(archived, sizeof(archived)));
+    SAMPLE(RECORDS_MERGE, records_merge, .packed = slice_of(archived, sizeof(archived)));
     SAMPLE(REGISTER_READ, register_read, .id = rows);
     SAMPLE(REGISTER_CHANGE, register_change, rows, hello, .value = TEXT("ann"));
     SAMPLE(WIDE_WRITE, wide_write, rows, TEXT("ann"), .columns = city);
-    SAMPLE(WIDE_READ, wide_read, rows);
+    SAMPLE(WIDE_READ, wide_read, .partition = rows);
     SAMPLE(WIDE_CHANGE, wide_change, rows, TEXT("ben"), .columns = city);
     SAMPLE(WIDE_CLEAR, wide_clear, rows, .stamp = hlc_of_unix_ms(solo.unix_ms));
 }

@@ -54,9 +54,11 @@ static void a_late_copy_of_a_lifted_suspension_locks_nobody_out(void **state)
     const struct id eve = user_of("eve");
     const struct message *sync = MESSAGE(SYNC, .sync = {eve, CLUB, .session = 1});
     const struct cell old = {COLUMN_POSITION_SUSPENDED, .timestamp = 1, .value = TEXT("\1")};
-    assert_asked(MESSAGE(USER_SUSPEND, .user_suspend = {TEXT("eve"), true}), COLUMBA_OK);
+    assert_asked(MESSAGE(USER_SUSPEND, .user_suspend = {TEXT("eve"), .is_suspended = true}),
+                 COLUMBA_OK);
     assert_asked(sync, ERR_SUSPENDED);
-    assert_asked(MESSAGE(USER_SUSPEND, .user_suspend = {TEXT("eve"), false}), COLUMBA_OK);
+    assert_asked(MESSAGE(USER_SUSPEND, .user_suspend = {TEXT("eve"), .is_suspended = false}),
+                 COLUMBA_OK);
     assert_asked(sync, COLUMBA_OK);
     assert_peer_asked(
         write_of(PARTITION_USER, eve, packed_of(TABLE_POSITION, id_bytes((struct id){{0}}), old)),

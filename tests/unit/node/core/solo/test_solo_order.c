@@ -68,7 +68,8 @@ static struct message *switch_of(enum message_type type, bool is_on)
         return call_of(
             MESSAGE(PROFILE_SET, .profile_set = {TEXT("ann"), text, .sets_display_name = true}));
     case MESSAGE_USER_SUSPEND:
-        return call_of(MESSAGE(USER_SUSPEND, .user_suspend = {TEXT("eve"), !is_on}));
+        return call_of(
+            MESSAGE(USER_SUSPEND, .user_suspend = {TEXT("eve"), .is_suspended = !is_on}));
     case MESSAGE_WIDE_CHANGE:
         return call_of(
             MESSAGE(WIDE_CHANGE, .wide_change = {id_of_name(ID_WIDE, TEXT("rows")), TEXT("key"),
@@ -127,7 +128,7 @@ static void a_condition_that_failed_is_not_met_by_a_later_write(void **state)
     for (size_t i = 0; i < COUNT_OF(calls); i++) {
         assert_false(ask(calls[i])->wide_page.was_changed);
     }
-    assert_asked(call_of(MESSAGE(WIDE_CHANGE, .wide_change = {rows, TEXT("key"), open})),
+    assert_asked(call_of(MESSAGE(WIDE_CHANGE, .wide_change = {rows, TEXT("key"), .columns = open})),
                  COLUMBA_OK);
     for (size_t i = 0; i < COUNT_OF(calls); i++) {
         assert_asked(calls[i], ERR_TOO_LATE);
@@ -184,7 +185,8 @@ static void a_late_fanout_reaches_the_members_of_then(void **state)
 {
     (void)state;
     const struct id message = message_strand(CLOCK_AHEAD_MAX_MS + SECOND_MS);
-    assert_asked(MESSAGE(SEND, .send = {club, message, text_of("ann", "hello")}), COLUMBA_OK);
+    assert_asked(MESSAGE(SEND, .send = {club, message, .content = text_of("ann", "hello")}),
+                 COLUMBA_OK);
     assert_int_equal(unread_of("ben"), 1);
     assert_int_equal(unread_of("cy"), 0);
 }
@@ -193,7 +195,8 @@ static void a_late_fanout_reaches_whoever_may_have_joined_before_by_another_cloc
 {
     (void)state;
     const struct id message = message_strand(CLOCK_AHEAD_MAX_MS - SECOND_MS);
-    assert_asked(MESSAGE(SEND, .send = {club, message, text_of("ann", "hello")}), COLUMBA_OK);
+    assert_asked(MESSAGE(SEND, .send = {club, message, .content = text_of("ann", "hello")}),
+                 COLUMBA_OK);
     assert_int_equal(unread_of("cy"), 1);
 }
 
@@ -215,7 +218,8 @@ static void an_answer_is_moved_behind_a_question_from_a_fast_clock(void **state)
     club_start();
     const uint64_t asked_ms = solo.unix_ms + 8 * SECOND_MS;
     const struct id question = id_at(asked_ms, "ann");
-    assert_asked(MESSAGE(SEND, .send = {club, question, text_of("ann", "tea?")}), COLUMBA_OK);
+    assert_asked(MESSAGE(SEND, .send = {club, question, .content = text_of("ann", "tea?")}),
+                 COLUMBA_OK);
     const struct message *answer =
         MESSAGE(SEND, .send = {club, id_at(solo.unix_ms, "ben"), text_of("ben", "yes"),
                                .move_after_ms = 1});
@@ -228,7 +232,8 @@ static void a_reply_is_moved_behind_its_message_however_close_they_are(void **st
     club_start();
     const uint64_t asked_ms = solo.unix_ms + 1;
     const struct id question = id_at(asked_ms, "ann");
-    assert_asked(MESSAGE(SEND, .send = {club, question, text_of("ann", "tea?")}), COLUMBA_OK);
+    assert_asked(MESSAGE(SEND, .send = {club, question, .content = text_of("ann", "tea?")}),
+                 COLUMBA_OK);
     struct message *answer = MESSAGE(
         SEND, .send = {club, id_at(solo.unix_ms, "ben"), text_of("ben", "hi"), .move_after_ms = 1});
     assert_int_equal(send_moved_to(answer), 0);

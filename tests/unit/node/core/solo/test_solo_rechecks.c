@@ -190,9 +190,11 @@ static void a_message_from_a_fast_clock_behind_the_read_position_stays_due(void 
     chat_start();
     hello = id_at(solo.unix_ms + 5 * SECOND_MS, "ann");
     const struct id newer = id_at(solo.unix_ms + 6 * SECOND_MS, "cy");
-    assert_asked(MESSAGE(SEND, .send = {chat, hello, text_of("ann", "early")}), COLUMBA_OK);
+    assert_asked(MESSAGE(SEND, .send = {chat, hello, .content = text_of("ann", "early")}),
+                 COLUMBA_OK);
     solo_wait(10);
-    assert_asked(MESSAGE(SEND, .send = {chat, newer, text_of("cy", "newer")}), COLUMBA_OK);
+    assert_asked(MESSAGE(SEND, .send = {chat, newer, .content = text_of("cy", "newer")}),
+                 COLUMBA_OK);
     solo_wait(10);
     ben_reads(newer);
     assert_string_equal(recheck(), "t 0;");
