@@ -58,6 +58,10 @@ static bool writes_note(struct fake_node *fake, const struct message *request,
                                "c")) { /* none whom an import would stop for */
         *answer = (struct message){.type = MESSAGE_MEMBERS};
         return true;
+    } else if (request->type == MESSAGE_HISTORY_READ &&
+               !id_is_zero(&request->history_read.reader) && request->history_read.limit == 1 &&
+               is_conversation(&request->history_read.conversation, "c")) {
+        return refuse(answer, ERR_NOT_A_MEMBER); /* an import asks so for former members */
     } else if (request->type == MESSAGE_INBOX_IMPORT) {
         for (uint32_t i = 0; i < request->inbox_import.row_count; i++) {
             const struct message_inbox_import_row *row = &request->inbox_import.rows[i];
