@@ -113,7 +113,7 @@ def test_a_device_reports_what_it_has_from_the_archive(room, eventually):
     assert room.verdict() == [("old threat", True)]
 
 
-def test_an_edit_that_a_newcomer_cannot_read_is_reported_by_a_device_with_the_archive(room, eventually):
+def test_a_device_with_the_archive_reports_an_edit_that_a_newcomer_cannot_read(room, eventually):
     room.say("old threat")
     key = room.ann.create_archive()
     laptop = room.open("ann", name="laptop")
