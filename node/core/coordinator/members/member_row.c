@@ -71,12 +71,15 @@ struct member_row member_row_read(struct slice row)
     return member;
 }
 
-/* Whoever comes later may read the history, but is not notified of it. A send below QUORUM may be
- * stamped by a slow clock below an act that it followed, so a near join counts as earlier. */
+/* Whoever comes later may read the history, but is not notified of it. A send that no quorum has
+ * checked may be stamped by a slow clock below an act that it followed. So a near act counts as
+ * earlier. */
 bool member_is_of_audience(struct slice row, const struct audience *audience)
 {
     const struct member_row member = member_row_read(row);
     const uint64_t sent_ms = hlc_unix_ms(audience->stamp) + CLOCK_AHEAD_MAX_MS;
     const bool had_joined = audience->is_estimate || hlc_unix_ms(member.first_act) <= sent_ms;
-    return member.is_known && had_joined && reading_includes(member.reads, audience->stamp);
+    const bool had_stayed = member.is_in || reading_includes(member.reads, hlc_of_unix_ms(sent_ms));
+    return member.is_known && had_joined && had_stayed &&
+           reading_includes(member.reads, audience->stamp);
 }

@@ -191,13 +191,14 @@ static void a_late_fanout_reaches_the_members_of_then(void **state)
     assert_int_equal(unread_of("cy"), 0);
 }
 
-static void a_late_fanout_reaches_whoever_may_have_joined_before_by_another_clock(void **state)
+static void a_late_fanout_takes_a_near_change_of_members_for_an_earlier_one(void **state)
 {
     (void)state;
     const struct id message = message_strand(CLOCK_AHEAD_MAX_MS - SECOND_MS);
     assert_asked(MESSAGE(SEND, .send = {club, message, .content = text_of("ann", "hello")}),
                  COLUMBA_OK);
     assert_int_equal(unread_of("cy"), 1);
+    assert_int_equal(unread_of("ben"), 0);
 }
 
 /* Returns the time that it was moved to; 0: it was stored where it is. */
@@ -252,7 +253,7 @@ int test_solo_order(void)
         TEST(conditional_writes_that_waited_together_do_not_overtake_each_other),
         TEST(a_client_without_call_times_is_judged_by_its_frame),
         TEST(a_late_fanout_reaches_the_members_of_then),
-        TEST(a_late_fanout_reaches_whoever_may_have_joined_before_by_another_clock),
+        TEST(a_late_fanout_takes_a_near_change_of_members_for_an_earlier_one),
         TEST(an_answer_is_moved_behind_a_question_from_a_fast_clock),
         TEST(a_reply_is_moved_behind_its_message_however_close_they_are),
     };
