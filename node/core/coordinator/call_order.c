@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "node/core/machine/clock.h"
 #include "node/core/state.h"
+#include "node/store/row/cell.h"
 #include "proto/request.h"
 
 /* A little less than a client waits before it asks another node. */
@@ -52,11 +53,6 @@ bool call_order_check(struct core *core, struct op *op, const struct call_time *
     return false;
 }
 
-static int cell_compare(const struct cell *a, const struct cell *b)
-{
-    return a->column != b->column ? a->column - b->column : slice_compare(a->subkey, b->subkey);
-}
-
 /* Both rows have their cells in order, so each is walked once. */
 uint64_t call_order_replaced(enum table table, struct slice stored, struct slice written)
 {
@@ -70,10 +66,10 @@ uint64_t call_order_replaced(enum table table, struct slice stored, struct slice
     }
     bool has_old = row_reader_next(&olds, &old);
     while (has_old && row_reader_next(&news, &new)) {
-        while (has_old && cell_compare(&old, &new) < 0) {
+        while (has_old && cell_key_compare(&old, &new) < 0) {
             has_old = row_reader_next(&olds, &old);
         }
-        const bool is_replaced = has_old && cell_compare(&old, &new) == 0 &&
+        const bool is_replaced = has_old && cell_key_compare(&old, &new) == 0 &&
                                  schema_rule((uint8_t)table, new.column) == RULE_LWW &&
                                  !slice_equal(old.value, new.value);
         if (is_replaced && old.timestamp > replaced) {

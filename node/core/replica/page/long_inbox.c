@@ -19,6 +19,20 @@ static void read_end(struct core *core, struct op *op, enum columba_error error)
     read->done(core, op);
 }
 
+/* Adds what was read to the page. False: the read has ended with an error. */
+static bool rows_add(struct core *core, struct op *op, const struct event *event)
+{
+    const struct long_inbox *read = op->request;
+    enum columba_error error = event->read_done.error;
+    if (error == COLUMBA_OK) {
+        error = activity_page_add(read->page, event->read_done.packed);
+    }
+    if (error != COLUMBA_OK) {
+        read_end(core, op, error);
+    }
+    return error == COLUMBA_OK;
+}
+
 /* ---- all rows ---- */
 
 static void scan_next(struct core *core, struct op *op);
@@ -42,12 +56,7 @@ static struct slice scan_index(const struct long_inbox *read, struct slice packe
 static void scan_done(struct core *core, struct op *op, const struct event *event)
 {
     struct long_inbox *read = op->request;
-    enum columba_error error = event->read_done.error;
-    if (error == COLUMBA_OK) {
-        error = activity_page_add(read->page, event->read_done.packed);
-    }
-    if (error != COLUMBA_OK) {
-        read_end(core, op, error);
+    if (!rows_add(core, op, event)) {
         return;
     }
     const bool is_whole = read->scan_from.clustering_size == 0 && !event->read_done.more;
@@ -134,12 +143,7 @@ static void candidates_index(struct long_inbox *read, struct slice packed, bool 
 static void candidates_done(struct core *core, struct op *op, const struct event *event)
 {
     struct long_inbox *read = op->request;
-    enum columba_error error = event->read_done.error;
-    if (error == COLUMBA_OK) {
-        error = activity_page_add(read->page, event->read_done.packed);
-    }
-    if (error != COLUMBA_OK) {
-        read_end(core, op, error);
+    if (!rows_add(core, op, event)) {
         return;
     }
     const uint32_t first = read->next;
