@@ -210,7 +210,7 @@ static bool columns_take(struct columba_future *future, const struct columba_row
 static uint64_t stamp_make(const struct columba_future *future)
 {
     return future->made_at_ms != 0 ? hlc_of_unix_ms(future->made_at_ms)
-                                   : client_clock(future->client->core);
+                                   : client_write_stamp(future->client->core);
 }
 
 static void write_timed(struct columba_future *future)

@@ -272,7 +272,7 @@ static void on_permission(struct columba_future *future, bool is_granted)
 static void on_timed(struct columba_future *future)
 {
     struct referring *referring = future->state;
-    referring->stamp = client_clock(future->client->core);
+    referring->stamp = client_write_stamp(future->client->core);
     if (referring->is_foreign && !id_is_zero(&referring->delegation.user)) {
         file_permission_check(future, &referring->permission, &referring->file, on_permission);
     } else {

@@ -123,6 +123,11 @@ uint64_t client_clock(struct client *client)
     return nodes_clock_stamp(&client->clock, client->now_ms);
 }
 
+uint64_t client_write_stamp(struct client *client)
+{
+    return nodes_clock_write_stamp(&client->clock, client->now_ms);
+}
+
 bool client_time_is_known(const struct client *client)
 {
     return client->clock.follows_nodes;

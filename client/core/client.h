@@ -242,6 +242,8 @@ bool client_effect_next(struct client *client, struct client_effect *out_effect)
 uint64_t client_next_deadline_ms(const struct client *client);
 /* The stamp for the next frame that leaves. */
 uint64_t client_clock(struct client *client);
+/* The write timestamp of a row: above those of this client's earlier writes. */
+uint64_t client_write_stamp(struct client *client);
 /* The nodes' time; before a node was heard the device's, which may be wrong by years. */
 uint64_t client_unix_ms(const struct client *client);
 

@@ -95,3 +95,11 @@ uint64_t nodes_clock_stamp(struct nodes_clock *clock, uint64_t now_ms)
 {
     return hlc_next(&clock->stamps, nodes_clock_unix_ms(clock, now_ms));
 }
+
+uint64_t nodes_clock_write_stamp(struct nodes_clock *clock, uint64_t now_ms)
+{
+    const uint64_t tick = nodes_clock_stamp(clock, now_ms);
+    hlc_settle(&clock->writes, nodes_clock_unix_ms(clock, now_ms), CLOCK_AHEAD_MAX_MS);
+    clock->writes.last = tick > clock->writes.last ? tick : clock->writes.last + 1;
+    return clock->writes.last;
+}

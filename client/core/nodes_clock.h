@@ -28,6 +28,7 @@ struct nodes_clock {
     int64_t device_offset_ms;
     uint64_t next_ms; /* not counted again before */
     struct hlc stamps;
+    struct hlc writes;
     bool is_due;
     bool follows_nodes;
 };
@@ -60,5 +61,8 @@ void nodes_clock_follow(struct nodes_clock *clock, uint64_t now_ms, uint64_t sta
 uint64_t nodes_clock_unix_ms(const struct nodes_clock *clock, uint64_t now_ms);
 /* Above all that were made or heard, unless those were found to be wrong. */
 uint64_t nodes_clock_stamp(struct nodes_clock *clock, uint64_t now_ms);
+/* The same, but it keeps rising when the median steps back by as much as healthy nodes may differ.
+ * A write that merges by its timestamp would otherwise lose to this client's earlier one. */
+uint64_t nodes_clock_write_stamp(struct nodes_clock *clock, uint64_t now_ms);
 
 #endif

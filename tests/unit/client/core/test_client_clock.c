@@ -494,6 +494,22 @@ static void ids_and_stamps_go_back_with_the_nodes_time_only_if_that_was_far_off(
     }
 }
 
+static void write_timestamps_go_back_only_if_the_nodes_would_reject_them(void **state)
+{
+    (void)state;
+    for (int64_t over = -1; over <= 1; over += 2) {
+        world_warm(&world, 1);
+        world_run(&world, 7000);
+        const uint64_t stamp = client_write_stamp(world.client);
+        world.nodes[0].clock_ms = -(int64_t)CLOCK_AHEAD_MAX_MS - over;
+        struct client_request request = world_send_request(&conversation);
+        world_do(&world, &request);
+        assert_true(client_clock(world.client) < stamp);
+        assert_int_equal(client_write_stamp(world.client) > stamp, over < 0);
+        world_end(&world);
+    }
+}
+
 static void an_id_is_later_than_what_was_heard_and_has_its_own_millisecond(void **state)
 {
     (void)state;
@@ -535,6 +551,7 @@ int main(void)
         cmocka_unit_test(votes_are_counted_ten_times_a_second_and_for_each_new_one),
         cmocka_unit_test(as_many_clocks_are_ahead_of_the_time_as_behind_it),
         cmocka_unit_test(ids_and_stamps_go_back_with_the_nodes_time_only_if_that_was_far_off),
+        cmocka_unit_test(write_timestamps_go_back_only_if_the_nodes_would_reject_them),
         cmocka_unit_test(an_id_is_later_than_what_was_heard_and_has_its_own_millisecond),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
