@@ -154,7 +154,7 @@ static struct slice columns_of(struct turncoat *turncoat, struct slice value)
 
 static struct message range_write(struct turncoat *turncoat, bool is_on)
 {
-    const uint64_t stamp = client_clock(turncoat->owner.client);
+    const uint64_t stamp = client_write_stamp(turncoat->owner.client);
     if (!is_on) {
         return REQUEST(WIDE_CLEAR, wide_clear, table_id(SWITCH_RANGE), .stamp = stamp);
     }
@@ -398,10 +398,21 @@ static bool inbox_shows_secret(const struct message_inbox *inbox)
     return has_preview || (inbox->row_count > 0 && inbox->rows[0].unread > 0);
 }
 
-static bool events_show_secret(const struct message_sync_events *page)
+/* Once the record of a change is purged, its event names no message, actor or kind. It only asks
+ * the device to reload the conversation. */
+static bool is_purged(struct turncoat *turncoat, const struct message_sync_event *event)
+{
+    const uint64_t purged_ms =
+        message_id_unix_ms(&event->message) + turncoat->world->plan.core.records_kept_ms;
+    return event->record.size == 0 && purged_ms < agent_unix_ms(&turncoat->owner);
+}
+
+static bool events_show_secret(struct turncoat *turncoat, const struct message_sync_events *page)
 {
     for (uint32_t i = 0; i < page->event_count; i++) {
-        if (page->events[i].kind == HAPPENED_MESSAGE || page->events[i].kind == HAPPENED_CHANGE) {
+        const struct message_sync_event *event = &page->events[i];
+        if (event->kind == HAPPENED_MESSAGE ||
+            (event->kind == HAPPENED_CHANGE && !is_purged(turncoat, event))) {
             return true;
         }
     }
@@ -417,7 +428,7 @@ static const char *success_problem(struct turncoat *turncoat, const struct messa
         return inbox_shows_secret(&answer->inbox) ? "a newcomer's inbox shows a hidden message"
                                                   : NULL;
     case SPY_EVENTS:
-        return events_show_secret(&answer->sync_events)
+        return events_show_secret(turncoat, &answer->sync_events)
                    ? "a newcomer's device gets a hidden message, or a change to it"
                    : NULL;
     case EXPORT_PROFILES:
