@@ -63,6 +63,14 @@ UNIFORM = [
     Row("join", "p99 of sends at half load, ms", "before", "p99_us", 1000),
     Row("join", "the same during the join, ms", "during", "p99_us", 1000),
     Row("join", "duration, s", "joined", "finish_s"),
+    Row("overload", "maximum requests/s", "warmup"),
+    Row("overload", "delivery p99 with a cut-off node, ms", "cut_off", "delivered_p99_us", 1000),
+    Row("overload", "p99 at half load, ms", "calm", "p99_us", 1000),
+    Row("overload", "the same when a node is killed, ms", "kill", "p99_us", 1000),
+    Row("overload", "the same when it returns, ms", "return", "p99_us", 1000),
+    Row("overload", "the same in a restart, ms", "restart", "p99_us", 1000),
+    Row("overload", "requests/s served in a flood", "flood"),
+    Row("overload", "time until the p99 is normal after the flood, s", "recovered", "recovery_s"),
 ]
 INCIDENT_COLUMNS = [
     Row("incidents", "p50, ms", "", "p50_us", 1000),

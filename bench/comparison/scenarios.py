@@ -5,7 +5,7 @@ import time
 from collections.abc import Callable
 from typing import NamedTuple
 
-from . import incidents
+from . import incidents, overload
 from .cluster import NODES, Plan, proc_sum
 from .columba import Nodes
 from .results import Note
@@ -110,5 +110,14 @@ SCENARIOS = {
         "{plan.incident_load} until {plan.seconds:g} s after each incident",
         has_budget=True,
         conversations_min=500,  # for one device
+    ),
+    "overload": Scenario(
+        overload.measure,
+        10,
+        ("chat",),
+        "conversations, a cache budget of {plan.memory} MiB; {plan.warmup:g} s of warm-up, and "
+        "each load lasts until {plan.seconds:g} s after its incident",
+        has_budget=True,
+        conversations_min=500,
     ),
 }
