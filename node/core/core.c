@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "node/core/coordinator/done.h"
 #include "node/core/coordinator/read/read.h"
+#include "node/core/coordinator/sync/cut_off.h"
 #include "node/core/coordinator/sync/receipt_screen.h"
 #include "node/core/coordinator/sync/sync.h"
 #include "node/core/coordinator/sync/typing_screen.h"
@@ -146,6 +147,7 @@ static void event_request(struct core *core, const struct event *event)
     if (event->request.message->type == MESSAGE_LOG_READ) {
         news_reader_note(core, event->request.node, &event->request.message->log_read.user);
     }
+    activity_hear(core, event->request.node);
     doubts_record_request(core, event->request.node, event->request.message);
     request_from_node(core, event->request.message, event->request.node, &to);
 }
@@ -200,6 +202,7 @@ static void time_run(struct core *core)
     tombstone_probe_tick(core);
     sync_tick(core);
     activity_tick(core);
+    cut_off_tick(core);
     trim_tick(core);
     hint_replay_tick(core);
     repair_tick(core);
@@ -228,6 +231,7 @@ void core_step(struct core *core, const struct event *event)
         event_request(core, event);
         break;
     case EVENT_ANSWER:
+        activity_hear(core, event->answer.node);
         answer_deliver(core, event->answer.node, event->answer.request_id, event->answer.message);
         break;
     case EVENT_COMMITTED:
@@ -339,6 +343,7 @@ uint64_t core_next_deadline_ms(const struct core *core)
     due_ms = earlier(due_ms, op_table_next_due_ms(&core->ops));
     due_ms = earlier(due_ms, sync_next_due_ms(core));
     due_ms = earlier(due_ms, activity_next_due_ms(core));
+    due_ms = core->activity.has_lost_peer ? core->now_ms : due_ms;
     due_ms = earlier(due_ms, log_recovered_due_ms(core));
     due_ms = earlier(due_ms, tombstone_probe_due_ms(core));
     due_ms = earlier(due_ms, clean_next_due_ms(core));

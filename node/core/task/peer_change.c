@@ -15,10 +15,12 @@ void peer_changed(struct core *core, const struct event *event)
     }
     if (!event->peer.alive && cluster_is_alive(&core->cluster, node)) {
         core->cluster.peers[node].down_ms = core->now_ms;
+        core->activity.has_lost_peer = true;
     }
     cluster_peer_set(&core->cluster, node, event->peer.alive, event->peer.connected);
     scrub_peer_changed(core, event, was_up);
     if (!was_up && core->cluster.peers[node].state == PEER_UP) {
+        activity_hear(core, node);
         hint_replay_reached(core, node);
         repair_reached(core, node);
     } else if (was_up && core->cluster.peers[node].state != PEER_UP) {

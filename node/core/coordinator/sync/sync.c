@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "node/core/coordinator/peer_answer.h"
+#include "node/core/coordinator/sync/cut_off.h"
 #include "node/core/coordinator/sync/session_logs.h"
 #include "node/core/machine/answer.h"
 #include "node/core/machine/peer_status.h"
@@ -41,15 +42,6 @@ static void session_restart(struct session *session)
     session->queue_count = 0;
     session->is_complete = false;
     memset(session->recent, 0, sizeof(session->recent));
-}
-
-static void session_rest(struct core *core, struct session *session, struct list *order)
-{
-    COLUMBA_ASSERT(session->asking == 0);
-    COLUMBA_ASSERT((order == &core->sessions.parked) == (session->connection != 0));
-    session->at_ms = core->now_ms;
-    list_remove(&session->in_order);
-    list_append(order, &session->in_order);
 }
 
 static void sync_refuse(struct core *core, struct op *op, struct session *session,
@@ -368,6 +360,7 @@ static void sync_park(struct core *core, struct op *op, struct session *session)
     op->connection = 0;
     op_end(core, op);
     signals_wait(core, session);
+    cut_off_watch(core, session);
 }
 
 static void first_stored(struct core *core, struct op *op)
@@ -433,6 +426,10 @@ static void sync_next(struct core *core, struct op *op)
     struct session *session = sync_session(core, op);
     if (session == NULL) {
         sync_refuse(core, op, NULL, ERR_DISPLACED);
+        return;
+    }
+    if (cut_off_check(core, session, &op->status)) {
+        sync_refuse(core, op, session, op->status.error);
         return;
     }
     /* One that is not known yet gets nothing: whoever has a cursor has a row. */
@@ -649,6 +646,10 @@ void sync_begin(struct core *core, struct op *op, const struct message_sync *req
     if (session == NULL) {
         core->counters.overloaded++;
         sync_refuse(core, op, NULL, ERR_OVERLOADED);
+        return;
+    }
+    if (cut_off_check(core, session, &op->status)) { /* before a read that could only time out */
+        sync_refuse(core, op, session, op->status.error);
         return;
     }
     session->is_known = session->is_known && !was_elsewhere(core, session, request);

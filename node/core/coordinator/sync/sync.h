@@ -13,7 +13,7 @@
  * nothing falls between the two. Other replicas are read again every SESSION_WAIT_MS, unless their
  * logs are quiet (replica/session/activity.h): an event that
  * did not reach this one is found there. One that is silent is passed over, and waited for only
- * where no quorum was covered without it.
+ * where no quorum was covered without it. A node that is cut off answers no poll (cut_off.h).
  */
 #ifndef COLUMBA_NODE_CORE_COORDINATOR_SYNC_H
 #define COLUMBA_NODE_CORE_COORDINATOR_SYNC_H

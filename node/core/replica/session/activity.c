@@ -14,6 +14,10 @@
 #define FRESH_MS (UINT64_C(2) * ACTIVITY_POLL_MS)
 /* Owners share slots, so on a full node one event in four causes a needless read. */
 #define SLOTS_PER_SESSION 4U
+/* After a tick that is later than this, the peers' frames may be waiting unread. */
+#define TICK_LATE_MS 250U
+
+_Static_assert(ACTIVITY_SILENCE_MS < ACTIVITY_POLL_MS, "polls and checks for silence alternate");
 
 /* What this node keeps for a peer. */
 struct feed {
@@ -27,6 +31,8 @@ struct feed {
 /* What this node knows of a peer's feed. */
 struct subscription {
     bool is_wanted;
+    bool is_awaited; /* nothing has come from it since the last poll was due */
+    bool is_silent;
     op_ref poll;
     uint64_t cursor;
     uint64_t asked_ms;
@@ -188,7 +194,7 @@ void activity_subscribe(struct core *core, uint16_t node)
         return;
     }
     if (activity->active_s == NULL) {
-        activity->poll_due_ms = core->now_ms;
+        activity->due_ms = core->now_ms;
         activity->slot_count = core->config.sessions_max * SLOTS_PER_SESSION;
         activity->active_s =
             memory_allocate_zero(core->memory, activity->slot_count * sizeof(*activity->active_s));
@@ -249,10 +255,50 @@ static void poll_send(struct core *core, uint16_t node, struct subscription *sub
     mail_ask(core, node, subscription->poll, message);
 }
 
+void activity_hear(struct core *core, uint16_t node)
+{
+    if (node < core->activity.peer_count) {
+        core->activity.peers[node].subscription.is_awaited = false;
+        core->activity.peers[node].subscription.is_silent = false;
+    }
+}
+
+/* Without sessions there are no polls, and an old verdict would never be corrected. */
+bool activity_is_silent(const struct core *core, uint16_t node)
+{
+    const struct activity *activity = &core->activity;
+    return node < activity->peer_count && activity->peers[node].subscription.is_silent &&
+           core->now_ms < activity->due_ms + ACTIVITY_POLL_MS;
+}
+
 uint64_t activity_next_due_ms(const struct core *core)
 {
     const bool polls = core->sessions.count > 0 && core->activity.active_s != NULL;
-    return polls ? core->activity.poll_due_ms : UINT64_MAX;
+    return polls ? core->activity.due_ms : UINT64_MAX;
+}
+
+static void peer_poll(struct core *core, uint16_t node)
+{
+    struct subscription *subscription = &core->activity.peers[node].subscription;
+    const bool is_up = core->cluster.peers[node].state == PEER_UP;
+    struct op *open = op_find_running(core, subscription->poll);
+    if (open != NULL && subscription->is_silent) {
+        op_end(core, open); /* if it was lost, only another one can end the silence */
+        open = NULL;
+    }
+    if (is_up && open == NULL) {
+        poll_send(core, node, subscription);
+    }
+    subscription->is_awaited = !is_up || op_find_running(core, subscription->poll) != NULL;
+}
+
+static void peer_check(struct core *core, uint16_t node)
+{
+    struct subscription *subscription = &core->activity.peers[node].subscription;
+    if (subscription->is_awaited && !subscription->is_silent) {
+        subscription->is_silent = true;
+        core->activity.has_lost_peer = true;
+    }
 }
 
 void activity_tick(struct core *core)
@@ -261,12 +307,16 @@ void activity_tick(struct core *core)
     if (core->now_ms < activity_next_due_ms(core)) {
         return;
     }
-    activity->poll_due_ms = core->now_ms + ACTIVITY_POLL_MS;
+    const bool is_late = core->now_ms - activity->due_ms > TICK_LATE_MS;
+    const bool polls = is_late || !activity->has_polled;
     for (uint16_t node = 0; node < activity->peer_count; node++) {
         struct subscription *subscription = &activity->peers[node].subscription;
-        if (subscription->is_wanted && core->cluster.peers[node].state == PEER_UP &&
-            op_find_running(core, subscription->poll) == NULL) {
-            poll_send(core, node, subscription);
+        subscription->is_silent = subscription->is_silent && !is_late;
+        if (subscription->is_wanted) {
+            (polls ? peer_poll : peer_check)(core, node);
         }
     }
+    activity->has_polled = polls;
+    activity->due_ms =
+        core->now_ms + (polls ? ACTIVITY_SILENCE_MS : ACTIVITY_POLL_MS - ACTIVITY_SILENCE_MS);
 }

@@ -172,6 +172,15 @@ void signal_end(struct core *core, struct session *session, struct signal *signa
     memory_release(core->memory, signal);
 }
 
+void session_rest(struct core *core, struct session *session, struct list *order)
+{
+    COLUMBA_ASSERT(session->asking == 0);
+    COLUMBA_ASSERT((order == &core->sessions.parked) == (session->connection != 0));
+    session->at_ms = core->now_ms;
+    list_remove(&session->in_order);
+    list_append(order, &session->in_order);
+}
+
 void session_unpark(struct core *core, struct session *session, enum columba_error error)
 {
     if (session->connection == 0) {

@@ -173,6 +173,8 @@ bool session_meets(struct core *core, const struct id *user, const struct id *de
 void session_store_soon(struct session *session);
 /* One that waits is told or dropped. */
 void signal_end(struct core *core, struct session *session, struct signal *signal);
+/* From now on it is in this one of the lists that are ordered by time. */
+void session_rest(struct core *core, struct session *session, struct list *order);
 /* Whoever is parked is answered with this. */
 void session_unpark(struct core *core, struct session *session, enum columba_error error);
 

@@ -323,8 +323,10 @@ static void a_device_that_cannot_be_served_is_told_why(void **state)
     stage_node_dies(world.stage, N1);
     stage_node_dies(world.stage, N3);
     assert_answered(ERR_UNAVAILABLE, N2, asking(&ben));
+    stage_node_returns(world.stage, N1);
     stage_reads_fail(world.stage, N2, true);
-    assert_answered(ERR_OVERLOADED, N2, asking(&ben));
+    device_listen(&ben);
+    assert_int_equal(ben.error, ERR_OVERLOADED);
 }
 
 static void nobody_is_complete_without_a_quorum_of_each_log(void **state)

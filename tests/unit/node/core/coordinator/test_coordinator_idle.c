@@ -72,14 +72,16 @@ static void an_older_format_keeps_the_reads_and_writes(void **state)
     assert_int_equal(world.sent[MESSAGE_ACTIVITY] + world.sent[MESSAGE_LAST_SEEN], 0);
 }
 
-static enum fault { NO_FAULT, RESPONSE_LOST, POLLS_LOST, PEERS_RESTART, OVERFLOW, FAULTS } fault;
+static enum fault { NO_FAULT, RESPONSE_LOST, POLLS_FAIL, PEERS_RESTART, OVERFLOW, FAULTS } fault;
 
 static bool bens_node_misses_events(uint16_t node, struct effect *effect)
 {
-    (void)node;
+    if (fault == POLLS_FAIL && request_in(effect, MESSAGE_ACTIVITY) != NULL) {
+        return peer_says(node, effect, REQUEST(STATUS, .status.error = ERR_OVERLOADED));
+    }
     if (effect->type == EFFECT_REPLY && effect->reply.message->type == MESSAGE_ACTIVITY) {
         const bool has_owners = effect->reply.message->activity.owners.size > 0;
-        return fault != POLLS_LOST && !(fault == RESPONSE_LOST && has_owners);
+        return !(fault == RESPONSE_LOST && has_owners);
     }
     return request_in(effect, MESSAGE_FANOUT) == NULL || effect->send.node != N2;
 }
@@ -199,6 +201,95 @@ static void a_session_whose_device_has_moved_writes_nothing_and_gives_way(void *
     assert_done(N1, asking(&ann));
 }
 
+static void ben_moves_to(uint16_t node)
+{
+    ben.node = node;
+    ben.asked = 0;
+    device_listen(&ben);
+}
+
+/* Gossip says nothing here. The device may have just come, and the cut may be at any phase. */
+static void a_node_that_is_cut_off_sends_its_devices_away_within_three_seconds(void **state)
+{
+    (void)state;
+    for (uint64_t waited_ms = 100; waited_ms < 5 * SECOND; waited_ms += 650) {
+        world_begin();
+        done(N1, creating("club", "ann", "ann ben"));
+        ben = (struct device){.user = "ben", .node = N2};
+        device_listen(&ben);
+        stage_wait(world.stage, waited_ms);
+        isolate(N2, true);
+        stage_wait(world.stage, ACTIVITY_SILENCE_MS - 1);
+        assert_null(answer_to(ben.asked));
+        stage_wait(world.stage, 3 * SECOND - (ACTIVITY_SILENCE_MS - 1));
+        const struct message *rejection = answer_to(ben.asked);
+        assert_int_equal(error_of(rejection), ERR_UNAVAILABLE);
+        assert_int_equal(rejection->status.needed, 2);
+        assert_int_equal(rejection->status.received, 1);
+        const struct message send = done(N1, sending("club", "ann", "hello"));
+        ben_moves_to(N3);
+        assert_non_null(device_heard(&ben, HAPPENED_MESSAGE, &send.send.message));
+        world_renew();
+    }
+}
+
+/* A library tries the user's first replica for each page. */
+static void a_node_rejects_polls_at_once_for_as_long_as_it_is_cut_off(void **state)
+{
+    (void)state;
+    ben_idles_with("ann ben");
+    isolate(N2, true);
+    stage_wait(world.stage, 3 * SECOND);
+    for (uint64_t ms = 0; ms < 2 * MINUTE; ms += 700) {
+        ben.error = COLUMBA_OK;
+        ben_moves_to(N2);
+        assert_int_equal(ben.error, ERR_UNAVAILABLE);
+        stage_wait(world.stage, 700);
+    }
+    isolate(N2, false);
+    const struct message send = done(N1, sending("club", "ann", "hello"));
+    ben_moves_to(N2);
+    assert_non_null(device_heard(&ben, HAPPENED_MESSAGE, &send.send.message));
+}
+
+static void a_poll_waits_on_while_one_peer_is_lost_and_ends_with_the_second(void **state)
+{
+    (void)state;
+    ben_idles_with("ann ben");
+    isolate(N3, true);
+    for (unsigned i = 0; i < 60; i++) {
+        ben_listens_for(SECOND);
+        assert_int_equal(ben.error, COLUMBA_OK);
+    }
+    stage_node_dies(world.stage, N1);
+    stage_wait(world.stage, 1);
+    assert_int_equal(error_of(answer_to(ben.asked)), ERR_UNAVAILABLE);
+}
+
+static void a_node_does_not_take_its_own_pause_for_the_silence_of_its_peers(void **state)
+{
+    (void)state;
+    ben_idles_with("ann ben");
+    ben_moves_to(N2);
+    struct core *core = stage_core(world.stage, N2);
+    isolate(N2, true);
+    while (world.sent[MESSAGE_ACTIVITY] == 0) {
+        stage_wait(world.stage, 1);
+    }
+    stage_wait(world.stage, SECOND / 2);
+    core->activity.due_ms -= SECOND; /* as if the node had slept through its tick */
+    stage_wait(world.stage, 1);
+    assert_null(answer_to(ben.asked));
+}
+
+static void watching_the_peers_costs_one_poll_each_in_two_seconds(void **state)
+{
+    (void)state;
+    ben_idles_with("ann ben");
+    ben_listens_for(MINUTE);
+    assert_in_range(world.sent[MESSAGE_ACTIVITY], 60, 62);
+}
+
 int test_coordinator_idle(void)
 {
     const struct CMUnitTest tests[] = {
@@ -211,6 +302,11 @@ int test_coordinator_idle(void)
         WORLD_TEST(a_device_whose_node_fails_stays_online_long_enough_to_reconnect),
         WORLD_TEST(a_late_goodbye_of_an_earlier_session_is_overwritten),
         WORLD_TEST(a_session_whose_device_has_moved_writes_nothing_and_gives_way),
+        WORLD_TEST(a_node_that_is_cut_off_sends_its_devices_away_within_three_seconds),
+        WORLD_TEST(a_node_rejects_polls_at_once_for_as_long_as_it_is_cut_off),
+        WORLD_TEST(a_poll_waits_on_while_one_peer_is_lost_and_ends_with_the_second),
+        WORLD_TEST(a_node_does_not_take_its_own_pause_for_the_silence_of_its_peers),
+        WORLD_TEST(watching_the_peers_costs_one_poll_each_in_two_seconds),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
