@@ -278,6 +278,16 @@ static void overflow_welcome(struct client *client, struct connection *connectio
     unused_check_plan(client);
 }
 
+static void polls_move(struct client *client)
+{
+    client->moves_polls = false;
+    for (uint32_t i = 0; i < client->connection_count; i++) {
+        if (node_repels_polls(client, client->connections[i]->node)) {
+            requests_move_polls(client, client->connections[i]);
+        }
+    }
+}
+
 static void connection_welcome(struct client *client, struct connection *connection,
                                const struct message_welcome *welcome)
 {
@@ -325,6 +335,7 @@ static void connection_welcome(struct client *client, struct connection *connect
     }
     node_tell(client, connection->node, true);
     requests_reroute_waiting(client);
+    polls_move(client); /* they may have had nowhere to go */
 }
 
 static void connection_greeted(struct client *client, struct connection *connection,
@@ -441,7 +452,11 @@ static void stall_look(struct client *client, struct connection *connection)
     if (!connection->is_stalled) {
         return;
     }
-    if (client->now_ms - connection->stalled_since_ms >= client->config.attempt_timeout_ms) {
+    const uint64_t stalled_ms = client->now_ms - connection->stalled_since_ms;
+    if (stalled_ms >= latency_stuck_ms(&client->latency)) {
+        node_repel_polls(client, connection->node);
+    }
+    if (stalled_ms >= client->config.attempt_timeout_ms) {
         connection_mark_silent(client, connection);
     } else {
         connection_watch(client, connection);
@@ -577,5 +592,8 @@ void connections_tick(struct client *client)
         if (connection->due_ms < client->connections_due_ms) {
             client->connections_due_ms = connection->due_ms;
         }
+    }
+    if (client->moves_polls) {
+        polls_move(client);
     }
 }

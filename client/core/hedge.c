@@ -36,8 +36,7 @@ static bool is_worth_hedging(const struct client *client, const struct client_re
     case MESSAGE_SEND:
     case MESSAGE_MARK_READ:
     case MESSAGE_MARK_DELIVERED:
-        return connection->is_stalled && stalled_ms >= HEDGE_STALL_MS &&
-               stalled_ms >= latency_late_ms(&client->latency);
+        return connection->is_stalled && stalled_ms >= latency_stuck_ms(&client->latency);
     case MESSAGE_SYNC:
     case MESSAGE_TYPING:
     case MESSAGE_REGISTER_READ: /* two rounds would contend with each other */
@@ -144,7 +143,13 @@ void hedge_record(struct client *client, const struct client_request *request,
                   struct client_node *node, uint64_t asked_ms)
 {
     COLUMBA_ASSERT(asked_ms <= client->now_ms);
-    if (is_timed(client, request)) {
-        latency_record(&client->latency, &node->latency, client->now_ms, client->now_ms - asked_ms);
+    if (!is_timed(client, request)) {
+        return;
+    }
+    const uint64_t response_ms = client->now_ms - asked_ms;
+    latency_record(&client->latency, &node->latency, client->now_ms, response_ms);
+    if (response_ms >= latency_stuck_ms(&client->latency) &&
+        latency_is_slow(&client->latency, &node->latency, client->now_ms)) {
+        node_repel_polls(client, node);
     }
 }

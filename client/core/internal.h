@@ -83,8 +83,10 @@
  * and the coordinator decides the latency. */
 #define NODE_BUSY_FACTOR 2u
 #define NODE_BUSY_REQUESTS 8u
-/* A write is hedged when its node has ignored a PING for this long, and the PING is late too. */
-#define HEDGE_STALL_MS 50u
+/* Moving a session costs two nodes a catch-up, so it returns only to a node that has been prompt
+ * for this long. A client looks for sessions to move at most once a second for each node. */
+#define POLLS_AVOID_MS 30000U
+#define POLLS_MOVE_EACH_MS 1000U
 /* With the most requests in flight, a bucket has a few dozen. */
 #define LANE_BUCKETS 256U
 /* Replies and gossip may show a node's clock this far ahead of the median, and ids ahead of it. */
@@ -159,6 +161,7 @@ struct client_node {
     struct clock_vote vote;
     struct node_latency latency;
     uint64_t avoid_until_ms;
+    uint64_t repels_until_ms;    /* likewise, but only long polls */
     uint64_t reloads_until_ms;   /* likewise, but long polls stay */
     struct connection *overflow; /* the first; NULL: none */
     uint32_t requests;           /* routed to it and not answered */
@@ -212,6 +215,7 @@ struct client {
     uint32_t contact_count;
     bool is_suspended;
     bool is_read_only;
+    bool moves_polls; /* at the next tick, off the nodes that repel them */
 
     uint64_t now_ms;
     struct nodes_clock clock;
@@ -259,6 +263,11 @@ struct client {
     struct message control; /* HELLO or PING on its way out */
 };
 
+static inline bool node_repels_polls(const struct client *client, const struct client_node *node)
+{
+    return client->now_ms < node->repels_until_ms;
+}
+
 /* chance.c */
 uint64_t client_random(struct client *client);
 /* Between half of `delay_ms` and all of it. */
@@ -296,7 +305,9 @@ void connection_want(struct client *client, struct connection *connection);
 void connection_mark(struct client *client, struct connection *connection, uint8_t mark);
 void connection_mark_silent(struct client *client, struct connection *connection);
 void connection_mark_stalled(struct client *client, struct connection *connection);
-/* A long poll is on it: it is looked at when it has been quiet for heartbeat_quiet_ms. */
+/* The node is stuck: long polls leave it, and stay away for POLLS_AVOID_MS. */
+void node_repel_polls(struct client *client, struct client_node *node);
+/* It is looked at when it has been quiet for heartbeat_quiet_ms, or its stall counts as stuck. */
 void connection_watch(struct client *client, struct connection *connection);
 /* The client is in use, so its long polls are watched closely again. */
 void connections_note_activity(struct client *client);
@@ -336,7 +347,7 @@ bool request_answered(struct client *client, struct connection *connection, uint
 void request_disconnected(struct client *client, struct client_request *request,
                           const char *reason);
 bool requests_are_polls(const struct connection *connection);
-/* The long polls of a silent connection go to a better one, if there is one. */
+/* The long polls of a silent or stuck connection go to a better one, if there is one. */
 void requests_move_polls(struct client *client, struct connection *connection);
 void requests_tick(struct client *client);
 

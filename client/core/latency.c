@@ -66,6 +66,12 @@ uint32_t latency_late_ms(const struct latency *latency)
     return late_ms > LATE_MIN_MS ? late_ms : LATE_MIN_MS;
 }
 
+uint32_t latency_stuck_ms(const struct latency *latency)
+{
+    const uint32_t late_ms = latency_late_ms(latency);
+    return late_ms > STUCK_MIN_MS ? late_ms : STUCK_MIN_MS;
+}
+
 bool latency_is_slow(const struct latency *latency, const struct node_latency *node,
                      uint64_t now_ms)
 {

@@ -13,6 +13,8 @@
 
 /* A quarter of the latency that users expect. Healthy nodes commit well within it. */
 #define LATE_MIN_MS 25U
+/* Worth a second commit of a write, or a session's catch-up on another node. */
+#define STUCK_MIN_MS 50U
 /* A slow node gets no requests, so only time can clear it: its mean halves this often. */
 #define LATENCY_HALF_LIFE_MS 1000U
 /* So many requests earn one hedge. */
@@ -40,6 +42,8 @@ void latency_record(struct latency *latency, struct node_latency *node, uint64_t
 void latency_record_stall(struct node_latency *node, uint64_t now_ms, uint64_t stall_ms);
 /* 0: not known yet. */
 uint32_t latency_late_ms(const struct latency *latency);
+/* A node is stuck when it has ignored a PING, or kept a request waiting, for this long. */
+uint32_t latency_stuck_ms(const struct latency *latency);
 bool latency_is_slow(const struct latency *latency, const struct node_latency *node,
                      uint64_t now_ms);
 /* False: the budget is used up. */

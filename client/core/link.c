@@ -135,6 +135,16 @@ void connection_mark_stalled(struct client *client, struct connection *connectio
     connection_watch(client, connection);
 }
 
+void node_repel_polls(struct client *client, struct client_node *node)
+{
+    const uint64_t until_ms = client->now_ms + POLLS_AVOID_MS;
+    if (until_ms >= node->repels_until_ms + POLLS_MOVE_EACH_MS) {
+        node->repels_until_ms = until_ms;
+        client->moves_polls = true;
+        client->connections_due_ms = client->now_ms;
+    }
+}
+
 void connections_note_activity(struct client *client)
 {
     const bool was_idle = client->now_ms >= client->active_ms + ACTIVE_FOR_MS;
@@ -148,7 +158,11 @@ void connections_note_activity(struct client *client)
 
 void connection_watch(struct client *client, struct connection *connection)
 {
-    const uint64_t due_ms = client->now_ms + heartbeat_quiet_ms(client, connection);
+    const uint64_t stuck_ms = connection->stalled_since_ms + latency_stuck_ms(&client->latency);
+    uint64_t due_ms = client->now_ms + heartbeat_quiet_ms(client, connection);
+    if (connection->is_stalled && client->now_ms < stuck_ms && stuck_ms < due_ms) {
+        due_ms = stuck_ms;
+    }
     if (connection->state == CONNECTION_READY && due_ms < connection->due_ms) {
         link_due(client, connection, due_ms);
     }

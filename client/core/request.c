@@ -514,7 +514,8 @@ void requests_move_polls(struct client *client, struct connection *connection)
         struct client_request *request = container_of(link, struct client_request, link);
         struct connection *other =
             request->waits && may_be_repeated(request) ? routing_pick(client, request) : NULL;
-        if (other != NULL && !other->silent) {
+        if (other != NULL && !other->silent &&
+            (connection->silent || other->node != connection->node)) {
             list_remove(link);
             attempt_count(client, request);
             node_leave(client, request);

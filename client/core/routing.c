@@ -146,6 +146,28 @@ static void choose_faster(struct choice *choice, struct client *client,
     }
 }
 
+/* A long poll takes the first replica that does not repel it, so that it stays there from page to
+ * page. If all do, it avoids one that is slow now, as other requests would. */
+static void choose_steadier(struct choice *choice, struct client *client,
+                            const struct client_request *request,
+                            const struct replica_set *replicas)
+{
+    for (unsigned i = 0;
+         i < replicas->settled && node_repels_polls(client, choice->connection->node); i++) {
+        struct client_node *node = replica_at(client, replicas, i, true);
+        struct connection *other = NULL;
+        if (node == NULL) {
+            continue;
+        }
+        node_want(client, node);
+        if (node_fitness(client, request, node, &other) == FIT_WELL &&
+            (!node_repels_polls(client, node) ||
+             (is_slow(client, choice->connection) && !is_slow(client, other)))) {
+            choice->connection = other;
+        }
+    }
+}
+
 /* Replicas in ring order. The first one that is not connected is wanted: it would be better. */
 static void choose_replica(struct choice *choice, struct client *client,
                            const struct client_request *request, bool at_home)
@@ -158,7 +180,9 @@ static void choose_replica(struct choice *choice, struct client *client,
             continue;
         }
         if (choice_offer(choice, client, request, node)) {
-            if (!request->waits) {
+            if (request->waits) {
+                choose_steadier(choice, client, request, replicas);
+            } else {
                 choice->connection =
                     least_busy(client, request, replicas, at_home, choice->connection, NULL);
                 choose_faster(choice, client, request);

@@ -267,6 +267,150 @@ static void a_poll_follows_a_ring_that_comes_on_its_connection(void **state)
     assert_int_not_equal(polled.node, NODES - 1);
 }
 
+/* ---- nodes that are slow ---- */
+
+static unsigned poll_node(void)
+{
+    assert_int_equal(polls[0].state, REQUEST_SENT);
+    return (unsigned)world.node_of_connection[polls[0].connection];
+}
+
+static struct client_request read_beside_poll(void)
+{
+    struct client_request read = world_read_request(&polls[0].partition);
+    read.partition_kind = PARTITION_USER;
+    return read;
+}
+
+/* Returns the node of the device's poll. */
+static unsigned hedging_device_polls(void)
+{
+    world.client->config.hedges = true;
+    devices_poll(0, 1);
+    struct client_request read = read_beside_poll();
+    assert_int_equal(world_do(&world, &read), COLUMBA_OK);
+    return poll_node();
+}
+
+static void next_page_ask(void)
+{
+    client_cancel(world.client, &polls[0]);
+    devices_poll(0, 1);
+}
+
+/* The node ignores a read and its PING for so long, and then responds again. */
+static void node_pause(unsigned node, uint64_t pause_ms)
+{
+    struct client_request read = read_beside_poll();
+    world.nodes[node].is_mute = true;
+    client_submit(world.client, &read);
+    world_run(&world, pause_ms);
+    client_cancel(world.client, &read);
+    world.nodes[node].is_mute = false;
+    for (uint32_t i = 0; i < WORLD_CONNECTIONS_MAX; i++) {
+        if (world.node_of_connection[i] == (int)node) {
+            client_received(world.client, i, CONTROL_REQUEST_ID, world_clock(&world, node),
+                            &(struct message){.type = MESSAGE_PING, .ping = {.answer = true}});
+        }
+    }
+    world_drain(&world);
+}
+
+static void all_polls_leave_a_node_as_soon_as_a_request_finds_it_frozen(void **state)
+{
+    (void)state;
+    const unsigned node = hedging_device_polls();
+    devices_poll(1, DEVICES - 1);
+    unsigned count = 0;
+    for (unsigned i = 0; i < DEVICES; i++) {
+        count += world.node_of_connection[polls[i].connection] == (int)node;
+    }
+    node_pause(node, LATE_MIN_MS + STUCK_MIN_MS);
+    assert_all_wait_elsewhere(DEVICES, node);
+    assert_int_equal(polled.count, DEVICES + count);
+}
+
+static void a_device_connects_to_another_replica_to_leave_a_frozen_node(void **state)
+{
+    (void)state;
+    const unsigned node = hedging_device_polls();
+    time_pass(2 * UNUSED_CHECK_MS + 1000);
+    assert_int_equal(open_count(), 1);
+    struct client_request edit = read_beside_poll();
+    edit.message = (struct message){.type = MESSAGE_CHANGE}; /* no hedge connects for it */
+    world.nodes[node].is_mute = true;
+    client_submit(world.client, &edit);
+    world_run(&world, LATE_MIN_MS + STUCK_MIN_MS);
+    assert_int_not_equal(poll_node(), node);
+    client_cancel(world.client, &edit);
+}
+
+static void a_short_pause_moves_no_poll(void **state)
+{
+    (void)state;
+    const unsigned node = hedging_device_polls();
+    node_pause(node, LATE_MIN_MS + STUCK_MIN_MS - 1);
+    next_page_ask();
+    time_pass(1000);
+    assert_int_equal(poll_node(), node);
+    assert_int_equal(polled.count, 2);
+}
+
+static void a_session_leaves_a_stuttering_node_once_and_returns_when_it_is_well(void **state)
+{
+    (void)state;
+    const unsigned node = hedging_device_polls();
+    node_pause(node, 200);
+    const unsigned refuge = poll_node();
+    assert_int_not_equal(refuge, node);
+    for (unsigned i = 0; i < 200; i++) {
+        time_pass(800);
+        next_page_ask();
+        assert_int_equal(poll_node(), refuge);
+        node_pause(node, 200);
+    }
+    assert_int_equal(polled.count, 2 + 200);
+    time_pass(POLLS_AVOID_MS);
+    next_page_ask();
+    assert_int_equal(poll_node(), node);
+}
+
+static bool answers_only_pings(struct world *at, unsigned node, const struct message *request,
+                               struct message *out_answer)
+{
+    return request->type == MESSAGE_PING && world_answers_well(at, node, request, out_answer);
+}
+
+static void a_poll_leaves_a_node_that_answers_pings_but_serves_slowly(void **state)
+{
+    (void)state;
+    const unsigned node = hedging_device_polls();
+    struct client_request edit = read_beside_poll();
+    edit.message = (struct message){.type = MESSAGE_CHANGE};
+    world.nodes[node].answer = answers_only_pings;
+    client_submit(world.client, &edit);
+    world_drain(&world);
+    const uint64_t id = world.last_request_id;
+    world_run(&world, 300);
+    assert_int_equal(poll_node(), node);
+    receive(id, &(struct message){.type = MESSAGE_STATUS});
+    world_run(&world, 1);
+    assert_int_not_equal(poll_node(), node);
+}
+
+static void a_poll_leaves_a_frozen_node_also_when_all_have_been_stuck_lately(void **state)
+{
+    (void)state;
+    const unsigned node = hedging_device_polls();
+    for (unsigned i = 0; i < NODES; i++) {
+        node_repel_polls(world.client, world.client->nodes[i]);
+    }
+    time_pass(2000);
+    assert_int_equal(polled.count, 1);
+    node_pause(node, LATE_MIN_MS + STUCK_MIN_MS);
+    assert_int_not_equal(poll_node(), node);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, start, end)
 
 int main(void)
@@ -282,6 +426,12 @@ int main(void)
         TEST(a_device_that_lost_its_node_calls_other_nodes_only_if_no_replica_answers),
         TEST(a_poll_stays_with_a_node_that_reloads_while_requests_avoid_it),
         TEST(a_poll_follows_a_ring_that_comes_on_its_connection),
+        TEST(all_polls_leave_a_node_as_soon_as_a_request_finds_it_frozen),
+        TEST(a_device_connects_to_another_replica_to_leave_a_frozen_node),
+        TEST(a_short_pause_moves_no_poll),
+        TEST(a_session_leaves_a_stuttering_node_once_and_returns_when_it_is_well),
+        TEST(a_poll_leaves_a_node_that_answers_pings_but_serves_slowly),
+        TEST(a_poll_leaves_a_frozen_node_also_when_all_have_been_stuck_lately),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
