@@ -4,6 +4,7 @@
 #include "node/core/coordinator/done.h"
 #include "node/core/coordinator/read/read.h"
 #include "node/core/coordinator/sync/cut_off.h"
+#include "node/core/coordinator/sync/disconnect.h"
 #include "node/core/coordinator/sync/receipt_screen.h"
 #include "node/core/coordinator/sync/sync.h"
 #include "node/core/coordinator/sync/typing_screen.h"
@@ -203,6 +204,7 @@ static void time_run(struct core *core)
     sync_tick(core);
     activity_tick(core);
     cut_off_tick(core);
+    disconnect_tick(core);
     trim_tick(core);
     hint_replay_tick(core);
     repair_tick(core);
@@ -243,6 +245,9 @@ void core_step(struct core *core, const struct event *event)
         break;
     case EVENT_PEER:
         peer_changed(core, event);
+        break;
+    case EVENT_DISCONNECTED:
+        disconnect_note(core, event->disconnected.connection, &event->disconnected.user);
         break;
     case EVENT_STARTED:
         core->started_ms = core->now_ms;
@@ -342,6 +347,7 @@ uint64_t core_next_deadline_ms(const struct core *core)
     uint64_t due_ms = earlier(core->now_ms + IDLE_TICK_MS, takeover_next_due_ms(core));
     due_ms = earlier(due_ms, op_table_next_due_ms(&core->ops));
     due_ms = earlier(due_ms, sync_next_due_ms(core));
+    due_ms = earlier(due_ms, disconnect_next_due_ms(core));
     due_ms = earlier(due_ms, activity_next_due_ms(core));
     due_ms = core->activity.has_lost_peer ? core->now_ms : due_ms;
     due_ms = earlier(due_ms, log_recovered_due_ms(core));

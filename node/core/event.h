@@ -37,6 +37,7 @@ enum event_type {
     EVENT_UNREGISTERED, /* the push service has rejected a device's token permanently */
     EVENT_CHECKED,      /* the answer to an EFFECT_CHECK */
     EVENT_PUSH_RECHECK, /* is a notification that has waited still due? Answered by EFFECT_PUSH */
+    EVENT_DISCONNECTED, /* a client's connection has closed; one for each user who polled on it */
 };
 
 struct push_recheck {
@@ -78,6 +79,10 @@ struct event {
             uint64_t request_id;
             const struct message *message;
         } answer;
+        struct {
+            uint64_t connection;
+            struct id user;
+        } disconnected;
         struct {
             uint64_t batch; /* this one and all before it */
             enum columba_error error;

@@ -448,6 +448,10 @@ static void request_handle(struct connection *connection, const struct frame *fr
         if (request != NULL) {
             request->share = *share;
             *share = (struct fair_ticket){0};
+            if (message->type == MESSAGE_SYNC) {
+                request->poller = message->sync.user;
+                connection->last_poller = message->sync.user;
+            }
             request_give(connection, frame, request, message, as);
         }
         return;
@@ -731,6 +735,19 @@ static void connection_drained(struct stream *stream)
     resume_consider(connection_of(stream));
 }
 
+/* A node that drains closes connections itself, which says nothing about the devices. */
+static void poller_disconnect(const struct connection *connection, const struct id *user)
+{
+    struct node *node = connection->node;
+    if (!id_is_zero(user) && node->mode == NODE_NORMAL) {
+        const struct event event = {
+            .type = EVENT_DISCONNECTED,
+            .disconnected = {.connection = connection->name, .user = *user}};
+        turn_begin(node);
+        turn_event(node, &event);
+    }
+}
+
 static void requests_orphan(struct connection *connection)
 {
     while (!list_is_empty(&connection->requests)) {
@@ -738,7 +755,11 @@ static void requests_orphan(struct connection *connection)
             container_of(connection->requests.next, struct request, of_connection);
         list_remove(&request->of_connection);
         request->connection = NULL;
+        if (request->type == MESSAGE_SYNC && request->held == NULL) {
+            poller_disconnect(connection, &request->poller);
+        }
     }
+    poller_disconnect(connection, &connection->last_poller); /* it may be between two polls */
 }
 
 static void place_give_back(struct connection *connection)

@@ -55,6 +55,7 @@ struct connection {
     struct list answered;  /* those that continue when the turn ends */
     struct held *blocking; /* nothing is read while this one is held */
     uint64_t name;         /* the core's name for it */
+    struct id last_poller; /* the user of its last SYNC; zero: there was none */
     uint16_t peer;         /* the node's index, or NODE_NONE */
     uint16_t keyspace;     /* a client's, by number */
     struct id newcomer;   /* as an administrator it may have this node taken in, and nothing else */

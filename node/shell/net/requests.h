@@ -38,6 +38,7 @@ struct request {
     struct id asker;
     uint8_t asker_kind; /* enum certificate_kind */
     struct held *held;  /* set: the node's own, for this request that its connection holds back */
+    struct id poller;   /* of a client's SYNC: its user */
     struct intake_ticket ticket;
     struct fair_ticket share;
     struct user_load *load; /* that counts it; NULL: it is no user's */

@@ -10,15 +10,12 @@
 #define COLUMBA_NODE_CORE_COORDINATOR_DEVICE_ROW_H
 
 #include "base/id.h"
+#include "node/core/replica/session/session.h"
 #include "node/store/row/row.h"
 
 /* A device that is there is heard at least this often, twice over: one that is not has gone without
  * a word. */
 #define DEVICE_AWAY_MS 150000u
-#define DEVICE_SEEN_BYTES 17u
-
-/* The greater cell stays: a session that began and ended in one millisecond has ended. */
-enum device_presence { DEVICE_IS_THERE = 1, DEVICE_HAS_GONE = 2, DEVICE_HAS_LAPSED = 3 };
 
 struct device_row {
     struct id device;

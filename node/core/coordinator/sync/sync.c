@@ -44,6 +44,14 @@ static void session_restart(struct session *session)
     memset(session->recent, 0, sizeof(session->recent));
 }
 
+void sync_abandon(struct session *session)
+{
+    if (session->asking != 0) {
+        session->asking = 0;
+        session_restart(session);
+    }
+}
+
 static void sync_refuse(struct core *core, struct op *op, struct session *session,
                         enum columba_error error)
 {
@@ -552,8 +560,12 @@ static struct session *session_take(struct core *core, struct op *op,
     session_unpark(core, session, ERR_CANCELLED); /* the device asks anew */
     list_remove(&session->in_order);
     session->asking = op_reference(op);
+    session->asked_on = op->connection;
     session->limit = (uint16_t)request->limit;
     session->heard_unix_ms = core->unix_ms;
+    if (session->is_abandoned) {
+        session->stored_ms = 0; /* the other node must learn at once that the device has left it */
+    }
     session->is_abandoned = false;
     session->waits_left = request->waits_long ? SYNC_WAIT_MAX_MS / SESSION_WAIT_MS - 1 : 0;
     session_logs_ask_all(session);
@@ -759,7 +771,7 @@ void sync_tick(struct core *core)
            (session = first_in(&core->sessions.idle, core->now_ms - SESSION_LAPSE_MS)) != NULL) {
         list_remove(&session->in_order);
         list_append(&core->sessions.lapsed, &session->in_order);
-        sync_lapse_store(core, session);
+        sync_lapse_store(core, session, DEVICE_HAS_LAPSED);
     }
     while (core->now_ms >= SESSION_IDLE_MS &&
            (session = first_in(&core->sessions.lapsed, core->now_ms - SESSION_IDLE_MS)) != NULL) {

@@ -115,5 +115,7 @@ void sync_channels_load(struct core *core, struct op *op, op_next *done);
 void sync_device_store(struct core *core, struct op *op, struct session *session, bool is_there,
                        op_next *done);
 /* The device has stopped polling: its row gets the time of its last request. Nobody waits. */
-void sync_lapse_store(struct core *core, struct session *session);
+void sync_lapse_store(struct core *core, struct session *session, enum device_presence presence);
+/* An operation that works for the session finds it gone. What it has taken is read again. */
+void sync_abandon(struct session *session);
 #endif

@@ -310,8 +310,9 @@ static uint64_t lapse_time_ms(const struct session *session)
 }
 
 /* The positions stay as they are, because the device has not confirmed the last response. */
-void sync_lapse_store(struct core *core, struct session *session)
+void sync_lapse_store(struct core *core, struct session *session, enum device_presence presence)
 {
+    COLUMBA_ASSERT(presence != DEVICE_IS_THERE);
     if (core->format < IDLE_SESSIONS_SINCE || session->stored_unix_ms == 0 ||
         session->is_abandoned) {
         return;
@@ -323,7 +324,7 @@ void sync_lapse_store(struct core *core, struct session *session)
     }
     uint8_t seen[DEVICE_SEEN_BYTES];
     uint8_t cells[ROW_BYTES];
-    const struct slice value = seen_make(session, lapse_time_ms(session), DEVICE_HAS_LAPSED, seen);
+    const struct slice value = seen_make(session, lapse_time_ms(session), presence, seen);
     struct row_writer row;
     row_writer_init(&row, cells, sizeof(cells));
     row_writer_cell(&row, &(struct cell){.column = COLUMN_POSITION_SEEN, .value = value});

@@ -20,6 +20,7 @@ void sessions_init(struct sessions *sessions, uint32_t sessions_max)
     }
     list_init(&sessions->parked);
     list_init(&sessions->idle);
+    list_init(&sessions->disconnected);
     list_init(&sessions->lapsed);
     list_init(&sessions->waiting);
     list_init(&sessions->signalled);
@@ -249,6 +250,17 @@ static void sessions_reopen(struct core *core, const struct id *user)
     }
 }
 
+/* Its poll ends at the next tick. If the device is still there, its next one writes the row. */
+static void session_store_next(struct core *core, struct session *session)
+{
+    session->stored_ms = 0;
+    if (session->connection != 0) {
+        session->at_ms = 0;
+        list_remove(&session->in_order);
+        list_prepend(&core->sessions.parked, &session->in_order);
+    }
+}
+
 /* Another node's session of the device may have written that the device has gone. */
 static void session_meet_seen(struct core *core, const struct id *user,
                               const struct packed_row *row)
@@ -264,6 +276,10 @@ static void session_meet_seen(struct core *core, const struct id *user,
     if (session != NULL && seen_ms > session->stored_unix_ms) {
         session->is_abandoned = session->is_abandoned || seen_ms > session->heard_unix_ms;
         session->stores_due = SESSION_STORES_TO_WIN;
+        if (seen.value.size == DEVICE_SEEN_BYTES &&
+            seen.value.data[DEVICE_SEEN_BYTES - 1] == DEVICE_HAS_GONE) {
+            session_store_next(core, session);
+        }
     }
 }
 

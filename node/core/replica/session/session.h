@@ -6,7 +6,8 @@
  *
  *   absent --a question--> asking --answered--> idle --a question--> asking
  *                            |--nothing there--> parked --an event, or time--> asking
- *   idle for a while: lapsed; idle for too long, or ended by its device: absent
+ *   idle for a while, or without its connection for a moment: lapsed
+ *   idle for too long, or ended by its device: absent
  *
  * One session a device: a later one takes the place of an earlier one, here and (as its reads of
  * the log come by) on the user's other replicas.
@@ -57,6 +58,12 @@ _Static_assert((SESSION_BUCKETS & (SESSION_BUCKETS - 1)) == 0, "a mask finds the
 /* Of one user, on a node: each of the user's events is put before all of them. */
 #define SESSIONS_OF_USER_MAX 128u
 
+/* The cell "seen" of a device's row (coordinator/sync/device_row.h). */
+#define DEVICE_SEEN_BYTES 17u
+
+/* The greater cell stays: a session that began and ended in one millisecond has ended. */
+enum device_presence { DEVICE_IS_THERE = 1, DEVICE_HAS_GONE = 2, DEVICE_HAS_LAPSED = 3 };
+
 struct session_event {
     struct id conversation;
     struct id message;
@@ -92,11 +99,12 @@ struct session {
     struct id device;
     uint64_t number; /* the device's; the later one is the greater one */
     struct session *next;
-    struct list in_order; /* sessions.parked, .idle or .lapsed, each by time, or none */
+    struct list in_order; /* sessions.parked, .idle, .disconnected or .lapsed, by time; or none */
     struct list waiting;  /* sessions.waiting: events have come that are not durable yet */
     uint64_t at_ms;       /* parked or idle since */
     uint64_t connection;  /* parked: whom to answer; 0: not parked */
     uint64_t request_id;
+    uint64_t asked_on; /* the connection of the last request; 0: it has closed */
     uint64_t compared_ms;
     uint64_t stored_ms;
     uint64_t stored_unix_ms;
@@ -138,6 +146,8 @@ struct sessions {
     uint32_t count;
     struct list parked;
     struct list idle;
+    struct list disconnected;
+    uint64_t next_round_ms; /* of writes for the disconnected */
     struct list lapsed;
     struct list waiting;
     struct list signalled; /* they have signals, to be told at the end of the step … */

@@ -93,6 +93,37 @@ static void a_drain_sends_waiting_devices_away_at_once(void **state)
     shell_client_close(&client);
 }
 
+static bool is_online(struct shell_client *client, unsigned number)
+{
+    const struct id user = id_of_name(ID_USER, slice_of_text(text_of("%u", number)));
+    const struct message answer = shell_client_ask(
+        client, &(struct message){.type = MESSAGE_PRESENCE_READ, .presence_read = {.user = user}});
+    assert_int_equal(answer.type, MESSAGE_PRESENCE);
+    return answer.presence.is_online;
+}
+
+static void the_devices_of_a_connection_that_closes_are_offline(void **state)
+{
+    (void)state;
+    struct shell_client gateway;
+    struct shell_client other;
+    node_start_sealed();
+    connect_with(&gateway, "", PROTOCOL_VERSION_MAX);
+    connect_with(&other, "", PROTOCOL_VERSION_MAX);
+    for (unsigned i = 1; i < DEVICES; i++) {
+        device_park(&gateway, i);
+    }
+    device_park(&other, DEVICES);
+    stepped_pass(100);
+    assert_true(is_online(&other, 1));
+    shell_client_close(&gateway);
+    stepped_pass(3000);
+    for (unsigned i = 1; i <= DEVICES; i++) {
+        assert_int_equal(is_online(&other, i), i == DEVICES);
+    }
+    shell_client_close(&other);
+}
+
 static void a_new_ring_keeps_a_connection_with_its_polls_and_half_a_frame(void **state)
 {
     (void)state;
@@ -238,6 +269,7 @@ int test_stepped_clients(void)
 {
     const struct CMUnitTest tests[] = {
         STEPPED_TEST(a_drain_sends_waiting_devices_away_at_once),
+        STEPPED_TEST(the_devices_of_a_connection_that_closes_are_offline),
         STEPPED_TEST(a_new_ring_keeps_a_connection_with_its_polls_and_half_a_frame),
         STEPPED_TEST(a_new_ring_disconnects_only_older_clients_and_those_of_a_dropped_keyspace),
         STEPPED_TEST(a_crowd_is_admitted_in_rounds_while_the_connected_are_served),

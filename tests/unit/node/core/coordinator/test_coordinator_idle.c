@@ -2,6 +2,7 @@
 #include "coordinator_world.h"
 
 #include "node/core/coordinator/sync/device_row.h"
+#include "node/core/coordinator/sync/disconnect.h"
 #include "node/core/state.h"
 
 #define MINUTE (60 * SECOND)
@@ -290,6 +291,97 @@ static void watching_the_peers_costs_one_poll_each_in_two_seconds(void **state)
     assert_in_range(world.sent[MESSAGE_ACTIVITY], 60, 62);
 }
 
+static uint64_t bens_connection(uint16_t node)
+{
+    const struct id id = user("ben");
+    return session_of_user(&stage_core(world.stage, node)->sessions, &id, NULL)->asked_on;
+}
+
+static void connection_close(uint16_t node, uint64_t connection)
+{
+    stage_tell(world.stage, node,
+               &(struct event){.type = EVENT_DISCONNECTED,
+                               .disconnected = {.connection = connection, .user = user("ben")}});
+}
+
+static void a_device_whose_connection_closes_is_offline_until_it_returns(void **state)
+{
+    (void)state;
+    enum { WAITING, BETWEEN_POLLS, READING, MOMENTS };
+    for (int moment = WAITING; moment < MOMENTS; moment++) {
+        ben_idles_with("ann ben");
+        if (moment == READING) {
+            stage_node_hold(world.stage, N1);
+            stage_node_hold(world.stage, N3);
+            ben.last = NULL; /* without a cursor, the node reads the device's row */
+            ben_moves_to(N2);
+        }
+        const uint64_t connection = bens_connection(N2);
+        if (moment == BETWEEN_POLLS) {
+            done(N1, sending("club", "ann", "first"));
+            assert_true(device_step(&ben));
+        }
+        connection_close(N2, connection);
+        stage_node_release(world.stage, N1);
+        stage_node_release(world.stage, N3);
+        counts_reset();
+        stage_wait(world.stage, DISCONNECT_GRACE_MS + 10);
+        assert_false(presence().is_online);
+        stage_wait(world.stage, 5 * MINUTE);
+        assert_int_equal(row_writes(), 1);
+        const struct message send = done(N1, sending("club", "ann", "hello"));
+        ben_moves_to(N2);
+        assert_true(presence().is_online);
+        assert_non_null(device_heard(&ben, HAPPENED_MESSAGE, &send.send.message));
+        world_renew();
+    }
+}
+
+static void a_connection_that_is_replaced_or_is_not_the_sessions_costs_no_write(void **state)
+{
+    (void)state;
+    ben_idles_with("ann ben");
+    connection_close(N2, bens_connection(N2) + 1);
+    stage_wait(world.stage, 2 * DISCONNECT_GRACE_MS);
+    ben_moves_to(N2);
+    connection_close(N2, bens_connection(N2));
+    stage_wait(world.stage, DISCONNECT_GRACE_MS - 100);
+    ben_moves_to(N2);
+    ben_listens_for(MINUTE);
+    assert_int_equal(row_writes(), 0);
+    assert_true(presence().is_online);
+}
+
+static void a_device_that_has_moved_stays_online_when_its_old_connection_closes(void **state)
+{
+    (void)state;
+    ben_idles_with("ann ben");
+    for (uint16_t from = N2, to = N3, i = 0; i < 4; i++, to = from, from = ben.node) {
+        const uint64_t connection = bens_connection(from);
+        ben_moves_to(to);
+        connection_close(from, connection);
+        for (unsigned step = 0; step < 16; step++) {
+            stage_wait(world.stage, SECOND / 2); /* the device does nothing to correct it */
+            assert_true(presence().is_online);
+        }
+    }
+}
+
+/* A node that thaws finds an old poll in a socket, and then the socket's end. */
+static void a_node_that_wrongly_writes_a_device_off_is_corrected_at_once(void **state)
+{
+    (void)state;
+    ben_idles_with("ann ben");
+    const struct message old_poll = asking(&ben);
+    ben_moves_to(N3);
+    stage_wait(world.stage, 8 * SECOND);
+    post(N2, old_poll);
+    stage_wait(world.stage, 1);
+    connection_close(N2, bens_connection(N2));
+    ben_listens_for(DISCONNECT_GRACE_MS + SECOND);
+    assert_true(presence().is_online);
+}
+
 int test_coordinator_idle(void)
 {
     const struct CMUnitTest tests[] = {
@@ -307,6 +399,10 @@ int test_coordinator_idle(void)
         WORLD_TEST(a_poll_waits_on_while_one_peer_is_lost_and_ends_with_the_second),
         WORLD_TEST(a_node_does_not_take_its_own_pause_for_the_silence_of_its_peers),
         WORLD_TEST(watching_the_peers_costs_one_poll_each_in_two_seconds),
+        WORLD_TEST(a_device_whose_connection_closes_is_offline_until_it_returns),
+        WORLD_TEST(a_connection_that_is_replaced_or_is_not_the_sessions_costs_no_write),
+        WORLD_TEST(a_device_that_has_moved_stays_online_when_its_old_connection_closes),
+        WORLD_TEST(a_node_that_wrongly_writes_a_device_off_is_corrected_at_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
