@@ -395,6 +395,8 @@ struct connection *routing_pick_other(struct client *client, const struct client
                                       const struct client_node *slow);
 /* Some other node in the client's data centre is connected and responds. */
 bool routing_has_other(const struct client *client, const struct client_node *node);
+/* For a long poll, connects to all its replicas. True: a first attempt at one is still open. */
+bool routing_awaits_replica(struct client *client, const struct client_request *request);
 /* Connects to some nodes more. False: there is none that has not failed. */
 bool routing_want_more(struct client *client);
 

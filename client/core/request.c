@@ -375,6 +375,10 @@ static void request_failed(struct client *client, struct client_request *request
                          is_about_one_node(request->error.code) && balancer_redial(client, request);
     switch (request->error.code) {
     case ERR_UNAVAILABLE:
+        if (!redials && routing_awaits_replica(client, request)) {
+            at_once = false;
+            break;
+        }
         request->unavailable_attempts++;
         if (redials && at_once) {
             break;

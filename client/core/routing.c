@@ -242,6 +242,22 @@ static bool want_poll_replicas(struct client *client, const struct client_reques
     return is_any_left;
 }
 
+bool routing_awaits_replica(struct client *client, const struct client_request *request)
+{
+    if (!want_poll_replicas(client, request)) {
+        return false;
+    }
+    const struct replica_set *replicas = replicas_of(client, request);
+    for (unsigned i = 0; i < replicas->count; i++) {
+        const uint32_t index = client->node_of_topology[replicas->node[i]];
+        if (index < client->node_count && !node_is_ready(client, client->nodes[index]) &&
+            client->nodes[index]->connections[0].failures == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void choose(struct choice *choice, struct client *client,
                    const struct client_request *request, bool at_home)
 {

@@ -267,6 +267,44 @@ static void a_poll_follows_a_ring_that_comes_on_its_connection(void **state)
     assert_int_not_equal(polled.node, NODES - 1);
 }
 
+static unsigned cut_off_nodes; /* a bit for each */
+
+static bool parks_polls_unless_cut_off(struct world *at, unsigned node,
+                                       const struct message *request, struct message *out_answer)
+{
+    if (request->type != MESSAGE_SYNC || (cut_off_nodes >> node & 1U) == 0) {
+        return parks_polls(at, node, request, out_answer);
+    }
+    *out_answer = (struct message){.type = MESSAGE_STATUS, .status = {.error = ERR_UNAVAILABLE}};
+    return true;
+}
+
+static void a_poll_that_a_cut_off_node_rejects_waits_for_a_distant_replica(void **state)
+{
+    (void)state;
+    devices_poll(0, 1);
+    time_pass(2 * UNUSED_CHECK_MS + 1000);
+    const unsigned node = polled.node;
+    cut_off_nodes = 1U << node;
+    for (unsigned i = 0; i < NODES; i++) {
+        world.nodes[i].answer = parks_polls_unless_cut_off;
+        world.nodes[i].hangs = true;
+    }
+    poll_refuse(ERR_UNAVAILABLE, 0);
+    time_pass(1000);
+    for (unsigned i = 0; i < WORLD_CONNECTIONS_MAX; i++) {
+        world.opened[i] = world.node_of_connection[i] >= 0;
+    }
+    time_pass(RETRY_MAX_MS);
+    assert_int_equal(world.completed, 0);
+    assert_all_wait_elsewhere(1, node);
+    cut_off_nodes = (1U << NODES) - 1;
+    poll_refuse(ERR_UNAVAILABLE, 0);
+    time_pass(RETRY_MAX_MS);
+    assert_int_equal(world.completed, 1);
+    assert_int_equal(polls[0].error.code, ERR_UNAVAILABLE);
+}
+
 /* ---- nodes that are slow ---- */
 
 static unsigned poll_node(void)
@@ -426,6 +464,7 @@ int main(void)
         TEST(a_device_that_lost_its_node_calls_other_nodes_only_if_no_replica_answers),
         TEST(a_poll_stays_with_a_node_that_reloads_while_requests_avoid_it),
         TEST(a_poll_follows_a_ring_that_comes_on_its_connection),
+        TEST(a_poll_that_a_cut_off_node_rejects_waits_for_a_distant_replica),
         TEST(all_polls_leave_a_node_as_soon_as_a_request_finds_it_frozen),
         TEST(a_device_connects_to_another_replica_to_leave_a_frozen_node),
         TEST(a_short_pause_moves_no_poll),
