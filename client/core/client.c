@@ -237,6 +237,9 @@ static bool queued_take(struct connection *connection, struct client_effect *out
     }
     struct list *link = connection->queued.next;
     struct client_request *request = container_of(link, struct client_request, link);
+    if (connection->doubted_until_ms != 0 && request_has_one_try(request)) {
+        return false;
+    }
     list_remove(link);
     list_append(&connection->sent, link);
     request->state = REQUEST_SENT;

@@ -13,6 +13,8 @@
  * while failures go on. Silent: a request was not answered in time and nothing else was heard; it
  * is asked with PING, passed over meanwhile, and closed when it stays silent. A long poll is not
  * expected to be answered, so its connection is probed with PING when it is quiet.
+ * Doubted: a request has come after so long a silence that a NAT may have forgotten the connection.
+ * It is asked with PING, and closed early enough for the request to be repeated on a new one.
  * A connection that nobody uses goes back to IDLE and is no longer wanted.
  */
 
@@ -83,6 +85,7 @@ static void connection_reset(struct client *client, struct connection *connectio
     }
     connection_move(connection, CONNECTION_IDLE);
     connection->retire_by_ms = 0;
+    connection->doubted_until_ms = 0;
     connection->generation++;
     connection->silent = false;
     connection->is_stalled = false;
@@ -207,11 +210,20 @@ void client_resume(struct client *client)
     client_reconnect(client, "the client was resumed");
 }
 
+static void connection_hear(struct client *client, struct connection *connection)
+{
+    connection->heard_ms = client->now_ms;
+    if (connection->doubted_until_ms != 0) {
+        connection->doubted_until_ms = 0;
+        connection_mark(client, connection, 0); /* requests may have waited for this */
+    }
+}
+
 void client_heard(struct client *client, uint32_t number)
 {
     struct connection *connection = connection_of(client, number);
     if (client->config.is_single_address) {
-        connection->heard_ms = client->now_ms;
+        connection_hear(client, connection);
         connection->silent_since_ms = client->now_ms;
     }
 }
@@ -382,7 +394,7 @@ void client_received(struct client *client, uint32_t number, uint64_t request_id
 {
     struct connection *connection = connection_of(client, number);
     const uint64_t stamp = hlc_of_frame(clock);
-    connection->heard_ms = client->now_ms;
+    connection_hear(client, connection);
     connection->is_probed = false;
     if (connection->is_stalled) {
         connection->is_stalled = false;
@@ -489,6 +501,18 @@ static uint32_t silence_max_ms(const struct client *client, const struct connect
                                             : SILENT_CLOSE_MS;
 }
 
+static void doubt_look(struct client *client, struct connection *connection)
+{
+    if (connection->doubted_until_ms == 0) {
+        return;
+    }
+    if (client->now_ms >= connection->doubted_until_ms) {
+        connection_break(client, connection, ERR_TIMEOUT, "connected, but not responding");
+    } else if (connection->doubted_until_ms < connection->due_ms) {
+        link_due(client, connection, connection->doubted_until_ms);
+    }
+}
+
 static void connection_due(struct client *client, struct connection *connection)
 {
     switch ((enum connection_state)connection->state) {
@@ -588,6 +612,7 @@ void connections_tick(struct client *client)
         if (connection->due_ms <= client->now_ms) {
             connection->due_ms = UINT64_MAX;
             connection_due(client, connection);
+            doubt_look(client, connection);
         }
         if (connection->due_ms < client->connections_due_ms) {
             client->connections_due_ms = connection->due_ms;

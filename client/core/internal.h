@@ -129,7 +129,8 @@ struct connection {
     uint64_t slow_until_ms;
     uint64_t retire_by_ms; /* not 0: it takes no new requests, and is replaced by then */
     uint64_t redial_after_ms;
-    uint32_t doublings; /* of its time limits, until slow_until_ms */
+    uint64_t doubted_until_ms; /* not 0: a NAT may have forgotten it; closed then, unless heard */
+    uint32_t doublings;        /* of its time limits, until slow_until_ms */
     uint32_t number;
     uint32_t polls;      /* queued or sent */
     uint32_t generation; /* counts its closes */
@@ -198,6 +199,12 @@ static inline bool request_is_write(const struct client_request *request)
     /* What is no request of clients is an administrator's command, or a PING. */
     return kind != NULL ? kind->class != REQUEST_CLASS_READ
                         : request->message.type == MESSAGE_ADMIN;
+}
+
+/* Once it has been sent, it cannot be repeated without its response. */
+static inline bool request_has_one_try(const struct client_request *request)
+{
+    return request->not_idempotent || request->message.type == MESSAGE_WIDE_CHANGE;
 }
 
 struct client_slot {
@@ -305,6 +312,8 @@ void connection_want(struct client *client, struct connection *connection);
 void connection_mark(struct client *client, struct connection *connection, uint8_t mark);
 void connection_mark_silent(struct client *client, struct connection *connection);
 void connection_mark_stalled(struct client *client, struct connection *connection);
+/* Sends a PING, and gives the connection little time to answer it. */
+void connection_doubt(struct client *client, struct connection *connection);
 /* The node is stuck: long polls leave it, and stay away for POLLS_AVOID_MS. */
 void node_repel_polls(struct client *client, struct client_node *node);
 /* It is looked at when it has been quiet for heartbeat_quiet_ms, or its stall counts as stuck. */

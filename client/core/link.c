@@ -135,6 +135,21 @@ void connection_mark_stalled(struct client *client, struct connection *connectio
     connection_watch(client, connection);
 }
 
+void connection_doubt(struct client *client, struct connection *connection)
+{
+    if (connection->doubted_until_ms != 0 || connection->state != CONNECTION_READY) {
+        return;
+    }
+    /* With several nodes, the verdict must come before the request's attempt is over. */
+    const uint32_t attempt_ms = client->config.attempt_timeout_ms;
+    connection->doubted_until_ms =
+        client->now_ms + (client->config.is_single_address ? attempt_ms : attempt_ms / 2);
+    connection_mark(client, connection, MARK_PING);
+    if (connection->doubted_until_ms < connection->due_ms) {
+        link_due(client, connection, connection->doubted_until_ms);
+    }
+}
+
 void node_repel_polls(struct client *client, struct client_node *node)
 {
     const uint64_t until_ms = client->now_ms + POLLS_AVOID_MS;

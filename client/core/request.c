@@ -211,6 +211,11 @@ static void request_queue(struct client *client, struct client_request *request,
     if (request->waits) {
         connection = overflow_pick(client, connection);
     }
+    /* Another request in flight may be a long command, which closing would end. */
+    if (client->now_ms - connection->heard_ms > IDLE_HEARTBEAT_MS && !request->waits &&
+        requests_are_polls(connection)) {
+        connection_doubt(client, connection);
+    }
     lane_stamp(client, request);
     connection->was_used = true;
     request->state = REQUEST_QUEUED;

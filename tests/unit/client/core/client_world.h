@@ -52,6 +52,7 @@ struct world {
     struct world_node nodes[WORLD_NODES_MAX];
     int node_of_connection[WORLD_CONNECTIONS_MAX]; /* -1: closed */
     bool opened[WORLD_CONNECTIONS_MAX];            /* CONNECT seen, not yet told */
+    bool is_forgotten[WORLD_CONNECTIONS_MAX];      /* by a NAT: what is sent on it is lost */
     struct world_asked asked[WORLD_LOG_MAX];
     unsigned asked_count;
     uint64_t connect_at_ms[WORLD_LOG_MAX];
@@ -260,6 +261,7 @@ static inline void world_connect(struct world *world, const struct client_effect
         return;
     }
     world->node_of_connection[effect->connection] = node;
+    world->is_forgotten[effect->connection] = false;
     world->opened[effect->connection] = !world->nodes[node].hangs;
 }
 
@@ -282,6 +284,9 @@ static inline void world_ask(struct world *world, const struct client_effect *ef
     struct message answer = {0};
     int node = world->node_of_connection[connection];
     assert_true(node >= 0);
+    if (world->is_forgotten[connection]) {
+        return;
+    }
     if (request.type == MESSAGE_HELLO) {
         world_greet(world, connection, (unsigned)node);
         return;

@@ -409,7 +409,7 @@ static void silence_is_counted_from_when_it_was_noticed(void **state)
     (void)state;
     struct client_request request = world_send_request(&conversation);
     world_warm(&world, 1);
-    world.now_ms = 60000;
+    world.now_ms = UINT64_C(2) * SILENT_CLOSE_MS; /* too soon for a NAT to be suspected */
     world_tell_time(&world);
     world.nodes[0].is_mute = true;
     request.attempt_timeout_ms = 100;
