@@ -48,6 +48,9 @@
 #define SINGLE_RECONNECT_MAX_MS 30000u
 /* Below the minute after which proxies and NATs commonly forget a connection. */
 #define IDLE_HEARTBEAT_MS 30000U
+/* What cuts a node off may have cut this client's connections too. Those quiet for so long are
+ * checked. */
+#define PARTITION_QUIET_MS 500U
 /* A user who has just written or received something probably expects a reply. */
 #define ACTIVE_FOR_MS 10000U
 /* Half the default of limits.connection_requests, so that polls never block other requests. */
@@ -312,8 +315,9 @@ void connection_want(struct client *client, struct connection *connection);
 void connection_mark(struct client *client, struct connection *connection, uint8_t mark);
 void connection_mark_silent(struct client *client, struct connection *connection);
 void connection_mark_stalled(struct client *client, struct connection *connection);
-/* Sends a PING, and gives the connection little time to answer it. */
-void connection_doubt(struct client *client, struct connection *connection);
+bool requests_are_polls(const struct connection *connection);
+/* If it has been quiet for longer than this, it gets a PING, and little time to answer it. */
+void connection_doubt(struct client *client, struct connection *connection, uint32_t quiet_ms);
 /* The node is stuck: long polls leave it, and stay away for POLLS_AVOID_MS. */
 void node_repel_polls(struct client *client, struct client_node *node);
 /* It is looked at when it has been quiet for heartbeat_quiet_ms, or its stall counts as stuck. */
@@ -355,7 +359,6 @@ bool request_answered(struct client *client, struct connection *connection, uint
 /* Its connection has closed. */
 void request_disconnected(struct client *client, struct client_request *request,
                           const char *reason);
-bool requests_are_polls(const struct connection *connection);
 /* The long polls of a silent or stuck connection go to a better one, if there is one. */
 void requests_move_polls(struct client *client, struct connection *connection);
 void requests_tick(struct client *client);
@@ -404,7 +407,8 @@ struct connection *routing_pick_other(struct client *client, const struct client
                                       const struct client_node *slow);
 /* Some other node in the client's data centre is connected and responds. */
 bool routing_has_other(const struct client *client, const struct client_node *node);
-/* For a long poll, connects to all its replicas. True: a first attempt at one is still open. */
+/* A node has no quorum for this request. If it is a long poll, all its replicas are connected or
+ * checked. True: one of them may be connected soon. */
 bool routing_awaits_replica(struct client *client, const struct client_request *request);
 /* Connects to some nodes more. False: there is none that has not failed. */
 bool routing_want_more(struct client *client);

@@ -135,9 +135,22 @@ void connection_mark_stalled(struct client *client, struct connection *connectio
     connection_watch(client, connection);
 }
 
-void connection_doubt(struct client *client, struct connection *connection)
+bool requests_are_polls(const struct connection *connection)
 {
-    if (connection->doubted_until_ms != 0 || connection->state != CONNECTION_READY) {
+    list_for_each(link, &connection->sent)
+    {
+        if (!container_of(link, struct client_request, link)->waits) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Another request in flight may be a long command, which closing would end. */
+void connection_doubt(struct client *client, struct connection *connection, uint32_t quiet_ms)
+{
+    if (client->now_ms - connection->heard_ms <= quiet_ms || connection->doubted_until_ms != 0 ||
+        connection->state != CONNECTION_READY || !requests_are_polls(connection)) {
         return;
     }
     /* With several nodes, the verdict must come before the request's attempt is over. */

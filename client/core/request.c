@@ -211,11 +211,7 @@ static void request_queue(struct client *client, struct client_request *request,
     if (request->waits) {
         connection = overflow_pick(client, connection);
     }
-    /* Another request in flight may be a long command, which closing would end. */
-    if (client->now_ms - connection->heard_ms > IDLE_HEARTBEAT_MS && !request->waits &&
-        requests_are_polls(connection)) {
-        connection_doubt(client, connection);
-    }
+    connection_doubt(client, connection, IDLE_HEARTBEAT_MS);
     lane_stamp(client, request);
     connection->was_used = true;
     request->state = REQUEST_QUEUED;
@@ -503,17 +499,6 @@ static void request_late(struct client *client, struct client_request *request)
     list_remove(&request->link);
     node_leave(client, request);
     request_queue(client, request, other);
-}
-
-bool requests_are_polls(const struct connection *connection)
-{
-    list_for_each(link, &connection->sent)
-    {
-        if (!container_of(link, struct client_request, link)->waits) {
-            return false;
-        }
-    }
-    return true;
 }
 
 void requests_move_polls(struct client *client, struct connection *connection)

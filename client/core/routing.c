@@ -248,14 +248,17 @@ bool routing_awaits_replica(struct client *client, const struct client_request *
         return false;
     }
     const struct replica_set *replicas = replicas_of(client, request);
+    bool is_awaited = false;
     for (unsigned i = 0; i < replicas->count; i++) {
         const uint32_t index = client->node_of_topology[replicas->node[i]];
-        if (index < client->node_count && !node_is_ready(client, client->nodes[index]) &&
-            client->nodes[index]->connections[0].failures == 0) {
-            return true;
+        if (index < client->node_count) {
+            struct connection *connection = &client->nodes[index]->connections[0];
+            connection_doubt(client, connection, PARTITION_QUIET_MS);
+            /* The end of an open connection counts as its first failure. */
+            is_awaited |= connection->state != CONNECTION_READY && connection->failures < 2;
         }
     }
-    return false;
+    return is_awaited;
 }
 
 static void choose(struct choice *choice, struct client *client,

@@ -305,6 +305,27 @@ static void a_poll_that_a_cut_off_node_rejects_waits_for_a_distant_replica(void 
     assert_int_equal(polls[0].error.code, ERR_UNAVAILABLE);
 }
 
+static void a_poll_leaves_a_cut_off_node_also_if_its_other_connections_are_dead(void **state)
+{
+    (void)state;
+    devices_poll(0, 1);
+    const unsigned node = polled.node;
+    cut_off_nodes = 1U << node;
+    for (unsigned i = 0; i < NODES; i++) {
+        world.nodes[i].answer = parks_polls_unless_cut_off;
+    }
+    for (unsigned i = 0; i < WORLD_CONNECTIONS_MAX; i++) {
+        const int at = world.node_of_connection[i];
+        world.is_forgotten[i] = at != (int)node;
+    }
+    time_pass(1000);
+    poll_refuse(ERR_UNAVAILABLE, 0);
+    time_pass(6000);
+    assert_all_wait_elsewhere(1, node);
+    assert_false(world.is_forgotten[polls[0].connection]);
+    assert_int_equal(polled.count, 2);
+}
+
 /* ---- nodes that are slow ---- */
 
 static unsigned poll_node(void)
@@ -465,6 +486,7 @@ int main(void)
         TEST(a_poll_stays_with_a_node_that_reloads_while_requests_avoid_it),
         TEST(a_poll_follows_a_ring_that_comes_on_its_connection),
         TEST(a_poll_that_a_cut_off_node_rejects_waits_for_a_distant_replica),
+        TEST(a_poll_leaves_a_cut_off_node_also_if_its_other_connections_are_dead),
         TEST(all_polls_leave_a_node_as_soon_as_a_request_finds_it_frozen),
         TEST(a_device_connects_to_another_replica_to_leave_a_frozen_node),
         TEST(a_short_pause_moves_no_poll),
