@@ -13,6 +13,8 @@
  * while failures go on. Silent: a request was not answered in time and nothing else was heard; it
  * is asked with PING, passed over meanwhile, and closed when it stays silent. A long poll is not
  * expected to be answered, so its connection is probed with PING when it is quiet.
+ * Doubted: a request has come after so long a silence that a NAT may have forgotten the connection.
+ * It is asked with PING, and closed early enough for the request to be repeated on a new one.
  * A connection that nobody uses goes back to IDLE and is no longer wanted.
  */
 
@@ -83,6 +85,7 @@ static void connection_reset(struct client *client, struct connection *connectio
     }
     connection_move(connection, CONNECTION_IDLE);
     connection->retire_by_ms = 0;
+    connection->doubted_until_ms = 0;
     connection->generation++;
     connection->silent = false;
     connection->is_stalled = false;
@@ -207,11 +210,20 @@ void client_resume(struct client *client)
     client_reconnect(client, "the client was resumed");
 }
 
+static void connection_hear(struct client *client, struct connection *connection)
+{
+    connection->heard_ms = client->now_ms;
+    if (connection->doubted_until_ms != 0) {
+        connection->doubted_until_ms = 0;
+        connection_mark(client, connection, 0); /* requests may have waited for this */
+    }
+}
+
 void client_heard(struct client *client, uint32_t number)
 {
     struct connection *connection = connection_of(client, number);
     if (client->config.is_single_address) {
-        connection->heard_ms = client->now_ms;
+        connection_hear(client, connection);
         connection->silent_since_ms = client->now_ms;
     }
 }
@@ -278,6 +290,16 @@ static void overflow_welcome(struct client *client, struct connection *connectio
     unused_check_plan(client);
 }
 
+static void polls_move(struct client *client)
+{
+    client->moves_polls = false;
+    for (uint32_t i = 0; i < client->connection_count; i++) {
+        if (node_repels_polls(client, client->connections[i]->node)) {
+            requests_move_polls(client, client->connections[i]);
+        }
+    }
+}
+
 static void connection_welcome(struct client *client, struct connection *connection,
                                const struct message_welcome *welcome)
 {
@@ -325,6 +347,7 @@ static void connection_welcome(struct client *client, struct connection *connect
     }
     node_tell(client, connection->node, true);
     requests_reroute_waiting(client);
+    polls_move(client); /* they may have had nowhere to go */
 }
 
 static void connection_greeted(struct client *client, struct connection *connection,
@@ -371,7 +394,7 @@ void client_received(struct client *client, uint32_t number, uint64_t request_id
 {
     struct connection *connection = connection_of(client, number);
     const uint64_t stamp = hlc_of_frame(clock);
-    connection->heard_ms = client->now_ms;
+    connection_hear(client, connection);
     connection->is_probed = false;
     if (connection->is_stalled) {
         connection->is_stalled = false;
@@ -441,7 +464,11 @@ static void stall_look(struct client *client, struct connection *connection)
     if (!connection->is_stalled) {
         return;
     }
-    if (client->now_ms - connection->stalled_since_ms >= client->config.attempt_timeout_ms) {
+    const uint64_t stalled_ms = client->now_ms - connection->stalled_since_ms;
+    if (stalled_ms >= latency_stuck_ms(&client->latency)) {
+        node_repel_polls(client, connection->node);
+    }
+    if (stalled_ms >= client->config.attempt_timeout_ms) {
         connection_mark_silent(client, connection);
     } else {
         connection_watch(client, connection);
@@ -472,6 +499,18 @@ static uint32_t silence_max_ms(const struct client *client, const struct connect
 {
     return client->config.is_single_address ? connection_patience_ms(client, connection)
                                             : SILENT_CLOSE_MS;
+}
+
+static void doubt_look(struct client *client, struct connection *connection)
+{
+    if (connection->doubted_until_ms == 0) {
+        return;
+    }
+    if (client->now_ms >= connection->doubted_until_ms) {
+        connection_break(client, connection, ERR_TIMEOUT, "connected, but not responding");
+    } else if (connection->doubted_until_ms < connection->due_ms) {
+        link_due(client, connection, connection->doubted_until_ms);
+    }
 }
 
 static void connection_due(struct client *client, struct connection *connection)
@@ -573,9 +612,13 @@ void connections_tick(struct client *client)
         if (connection->due_ms <= client->now_ms) {
             connection->due_ms = UINT64_MAX;
             connection_due(client, connection);
+            doubt_look(client, connection);
         }
         if (connection->due_ms < client->connections_due_ms) {
             client->connections_due_ms = connection->due_ms;
         }
+    }
+    if (client->moves_polls) {
+        polls_move(client);
     }
 }

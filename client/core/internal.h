@@ -48,6 +48,9 @@
 #define SINGLE_RECONNECT_MAX_MS 30000u
 /* Below the minute after which proxies and NATs commonly forget a connection. */
 #define IDLE_HEARTBEAT_MS 30000U
+/* What cuts a node off may have cut this client's connections too. Those quiet for so long are
+ * checked. */
+#define PARTITION_QUIET_MS 500U
 /* A user who has just written or received something probably expects a reply. */
 #define ACTIVE_FOR_MS 10000U
 /* Half the default of limits.connection_requests, so that polls never block other requests. */
@@ -83,8 +86,10 @@
  * and the coordinator decides the latency. */
 #define NODE_BUSY_FACTOR 2u
 #define NODE_BUSY_REQUESTS 8u
-/* A write is hedged when its node has ignored a PING for this long, and the PING is late too. */
-#define HEDGE_STALL_MS 50u
+/* Moving a session costs two nodes a catch-up, so it returns only to a node that has been prompt
+ * for this long. A client looks for sessions to move at most once a second for each node. */
+#define POLLS_AVOID_MS 30000U
+#define POLLS_MOVE_EACH_MS 1000U
 /* With the most requests in flight, a bucket has a few dozen. */
 #define LANE_BUCKETS 256U
 /* Replies and gossip may show a node's clock this far ahead of the median, and ids ahead of it. */
@@ -127,7 +132,8 @@ struct connection {
     uint64_t slow_until_ms;
     uint64_t retire_by_ms; /* not 0: it takes no new requests, and is replaced by then */
     uint64_t redial_after_ms;
-    uint32_t doublings; /* of its time limits, until slow_until_ms */
+    uint64_t doubted_until_ms; /* not 0: a NAT may have forgotten it; closed then, unless heard */
+    uint32_t doublings;        /* of its time limits, until slow_until_ms */
     uint32_t number;
     uint32_t polls;      /* queued or sent */
     uint32_t generation; /* counts its closes */
@@ -159,6 +165,7 @@ struct client_node {
     struct clock_vote vote;
     struct node_latency latency;
     uint64_t avoid_until_ms;
+    uint64_t repels_until_ms;    /* likewise, but only long polls */
     uint64_t reloads_until_ms;   /* likewise, but long polls stay */
     struct connection *overflow; /* the first; NULL: none */
     uint32_t requests;           /* routed to it and not answered */
@@ -197,6 +204,12 @@ static inline bool request_is_write(const struct client_request *request)
                         : request->message.type == MESSAGE_ADMIN;
 }
 
+/* Once it has been sent, it cannot be repeated without its response. */
+static inline bool request_has_one_try(const struct client_request *request)
+{
+    return request->not_idempotent || request->message.type == MESSAGE_WIDE_CHANGE;
+}
+
 struct client_slot {
     struct client_request *request; /* NULL: free */
     uint32_t attempt;               /* counts up over all requests of the slot */
@@ -212,6 +225,7 @@ struct client {
     uint32_t contact_count;
     bool is_suspended;
     bool is_read_only;
+    bool moves_polls; /* at the next tick, off the nodes that repel them */
 
     uint64_t now_ms;
     struct nodes_clock clock;
@@ -259,6 +273,11 @@ struct client {
     struct message control; /* HELLO or PING on its way out */
 };
 
+static inline bool node_repels_polls(const struct client *client, const struct client_node *node)
+{
+    return client->now_ms < node->repels_until_ms;
+}
+
 /* chance.c */
 uint64_t client_random(struct client *client);
 /* Between half of `delay_ms` and all of it. */
@@ -296,7 +315,12 @@ void connection_want(struct client *client, struct connection *connection);
 void connection_mark(struct client *client, struct connection *connection, uint8_t mark);
 void connection_mark_silent(struct client *client, struct connection *connection);
 void connection_mark_stalled(struct client *client, struct connection *connection);
-/* A long poll is on it: it is looked at when it has been quiet for heartbeat_quiet_ms. */
+bool requests_are_polls(const struct connection *connection);
+/* If it has been quiet for longer than this, it gets a PING, and little time to answer it. */
+void connection_doubt(struct client *client, struct connection *connection, uint32_t quiet_ms);
+/* The node is stuck: long polls leave it, and stay away for POLLS_AVOID_MS. */
+void node_repel_polls(struct client *client, struct client_node *node);
+/* It is looked at when it has been quiet for heartbeat_quiet_ms, or its stall counts as stuck. */
 void connection_watch(struct client *client, struct connection *connection);
 /* The client is in use, so its long polls are watched closely again. */
 void connections_note_activity(struct client *client);
@@ -335,8 +359,7 @@ bool request_answered(struct client *client, struct connection *connection, uint
 /* Its connection has closed. */
 void request_disconnected(struct client *client, struct client_request *request,
                           const char *reason);
-bool requests_are_polls(const struct connection *connection);
-/* The long polls of a silent connection go to a better one, if there is one. */
+/* The long polls of a silent or stuck connection go to a better one, if there is one. */
 void requests_move_polls(struct client *client, struct connection *connection);
 void requests_tick(struct client *client);
 
@@ -384,6 +407,9 @@ struct connection *routing_pick_other(struct client *client, const struct client
                                       const struct client_node *slow);
 /* Some other node in the client's data centre is connected and responds. */
 bool routing_has_other(const struct client *client, const struct client_node *node);
+/* A node has no quorum for this request. If it is a long poll, all its replicas are connected or
+ * checked. True: one of them may be connected soon. */
+bool routing_awaits_replica(struct client *client, const struct client_request *request);
 /* Connects to some nodes more. False: there is none that has not failed. */
 bool routing_want_more(struct client *client);
 

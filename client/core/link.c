@@ -135,6 +135,44 @@ void connection_mark_stalled(struct client *client, struct connection *connectio
     connection_watch(client, connection);
 }
 
+bool requests_are_polls(const struct connection *connection)
+{
+    list_for_each(link, &connection->sent)
+    {
+        if (!container_of(link, struct client_request, link)->waits) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Another request in flight may be a long command, which closing would end. */
+void connection_doubt(struct client *client, struct connection *connection, uint32_t quiet_ms)
+{
+    if (client->now_ms - connection->heard_ms <= quiet_ms || connection->doubted_until_ms != 0 ||
+        connection->state != CONNECTION_READY || !requests_are_polls(connection)) {
+        return;
+    }
+    /* With several nodes, the verdict must come before the request's attempt is over. */
+    const uint32_t attempt_ms = client->config.attempt_timeout_ms;
+    connection->doubted_until_ms =
+        client->now_ms + (client->config.is_single_address ? attempt_ms : attempt_ms / 2);
+    connection_mark(client, connection, MARK_PING);
+    if (connection->doubted_until_ms < connection->due_ms) {
+        link_due(client, connection, connection->doubted_until_ms);
+    }
+}
+
+void node_repel_polls(struct client *client, struct client_node *node)
+{
+    const uint64_t until_ms = client->now_ms + POLLS_AVOID_MS;
+    if (until_ms >= node->repels_until_ms + POLLS_MOVE_EACH_MS) {
+        node->repels_until_ms = until_ms;
+        client->moves_polls = true;
+        client->connections_due_ms = client->now_ms;
+    }
+}
+
 void connections_note_activity(struct client *client)
 {
     const bool was_idle = client->now_ms >= client->active_ms + ACTIVE_FOR_MS;
@@ -148,7 +186,11 @@ void connections_note_activity(struct client *client)
 
 void connection_watch(struct client *client, struct connection *connection)
 {
-    const uint64_t due_ms = client->now_ms + heartbeat_quiet_ms(client, connection);
+    const uint64_t stuck_ms = connection->stalled_since_ms + latency_stuck_ms(&client->latency);
+    uint64_t due_ms = client->now_ms + heartbeat_quiet_ms(client, connection);
+    if (connection->is_stalled && client->now_ms < stuck_ms && stuck_ms < due_ms) {
+        due_ms = stuck_ms;
+    }
     if (connection->state == CONNECTION_READY && due_ms < connection->due_ms) {
         link_due(client, connection, due_ms);
     }

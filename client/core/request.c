@@ -211,6 +211,7 @@ static void request_queue(struct client *client, struct client_request *request,
     if (request->waits) {
         connection = overflow_pick(client, connection);
     }
+    connection_doubt(client, connection, IDLE_HEARTBEAT_MS);
     lane_stamp(client, request);
     connection->was_used = true;
     request->state = REQUEST_QUEUED;
@@ -375,6 +376,10 @@ static void request_failed(struct client *client, struct client_request *request
                          is_about_one_node(request->error.code) && balancer_redial(client, request);
     switch (request->error.code) {
     case ERR_UNAVAILABLE:
+        if (!redials && routing_awaits_replica(client, request)) {
+            at_once = false;
+            break;
+        }
         request->unavailable_attempts++;
         if (redials && at_once) {
             break;
@@ -496,17 +501,6 @@ static void request_late(struct client *client, struct client_request *request)
     request_queue(client, request, other);
 }
 
-bool requests_are_polls(const struct connection *connection)
-{
-    list_for_each(link, &connection->sent)
-    {
-        if (!container_of(link, struct client_request, link)->waits) {
-            return false;
-        }
-    }
-    return true;
-}
-
 void requests_move_polls(struct client *client, struct connection *connection)
 {
     list_for_each_safe(link, &connection->sent)
@@ -514,7 +508,8 @@ void requests_move_polls(struct client *client, struct connection *connection)
         struct client_request *request = container_of(link, struct client_request, link);
         struct connection *other =
             request->waits && may_be_repeated(request) ? routing_pick(client, request) : NULL;
-        if (other != NULL && !other->silent) {
+        if (other != NULL && !other->silent &&
+            (connection->silent || other->node != connection->node)) {
             list_remove(link);
             attempt_count(client, request);
             node_leave(client, request);

@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "node/core/coordinator/peer_answer.h"
+#include "node/core/coordinator/sync/cut_off.h"
 #include "node/core/coordinator/sync/session_logs.h"
 #include "node/core/machine/answer.h"
 #include "node/core/machine/peer_status.h"
@@ -43,13 +44,12 @@ static void session_restart(struct session *session)
     memset(session->recent, 0, sizeof(session->recent));
 }
 
-static void session_rest(struct core *core, struct session *session, struct list *order)
+void sync_abandon(struct session *session)
 {
-    COLUMBA_ASSERT(session->asking == 0);
-    COLUMBA_ASSERT((order == &core->sessions.parked) == (session->connection != 0));
-    session->at_ms = core->now_ms;
-    list_remove(&session->in_order);
-    list_append(order, &session->in_order);
+    if (session->asking != 0) {
+        session->asking = 0;
+        session_restart(session);
+    }
 }
 
 static void sync_refuse(struct core *core, struct op *op, struct session *session,
@@ -368,6 +368,7 @@ static void sync_park(struct core *core, struct op *op, struct session *session)
     op->connection = 0;
     op_end(core, op);
     signals_wait(core, session);
+    cut_off_watch(core, session);
 }
 
 static void first_stored(struct core *core, struct op *op)
@@ -433,6 +434,10 @@ static void sync_next(struct core *core, struct op *op)
     struct session *session = sync_session(core, op);
     if (session == NULL) {
         sync_refuse(core, op, NULL, ERR_DISPLACED);
+        return;
+    }
+    if (cut_off_check(core, session, &op->status)) {
+        sync_refuse(core, op, session, op->status.error);
         return;
     }
     /* One that is not known yet gets nothing: whoever has a cursor has a row. */
@@ -555,8 +560,12 @@ static struct session *session_take(struct core *core, struct op *op,
     session_unpark(core, session, ERR_CANCELLED); /* the device asks anew */
     list_remove(&session->in_order);
     session->asking = op_reference(op);
+    session->asked_on = op->connection;
     session->limit = (uint16_t)request->limit;
     session->heard_unix_ms = core->unix_ms;
+    if (session->is_abandoned) {
+        session->stored_ms = 0; /* the other node must learn at once that the device has left it */
+    }
     session->is_abandoned = false;
     session->waits_left = request->waits_long ? SYNC_WAIT_MAX_MS / SESSION_WAIT_MS - 1 : 0;
     session_logs_ask_all(session);
@@ -649,6 +658,10 @@ void sync_begin(struct core *core, struct op *op, const struct message_sync *req
     if (session == NULL) {
         core->counters.overloaded++;
         sync_refuse(core, op, NULL, ERR_OVERLOADED);
+        return;
+    }
+    if (cut_off_check(core, session, &op->status)) { /* before a read that could only time out */
+        sync_refuse(core, op, session, op->status.error);
         return;
     }
     session->is_known = session->is_known && !was_elsewhere(core, session, request);
@@ -758,7 +771,7 @@ void sync_tick(struct core *core)
            (session = first_in(&core->sessions.idle, core->now_ms - SESSION_LAPSE_MS)) != NULL) {
         list_remove(&session->in_order);
         list_append(&core->sessions.lapsed, &session->in_order);
-        sync_lapse_store(core, session);
+        sync_lapse_store(core, session, DEVICE_HAS_LAPSED);
     }
     while (core->now_ms >= SESSION_IDLE_MS &&
            (session = first_in(&core->sessions.lapsed, core->now_ms - SESSION_IDLE_MS)) != NULL) {

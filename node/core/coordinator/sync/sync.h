@@ -13,7 +13,7 @@
  * nothing falls between the two. Other replicas are read again every SESSION_WAIT_MS, unless their
  * logs are quiet (replica/session/activity.h): an event that
  * did not reach this one is found there. One that is silent is passed over, and waited for only
- * where no quorum was covered without it.
+ * where no quorum was covered without it. A node that is cut off answers no poll (cut_off.h).
  */
 #ifndef COLUMBA_NODE_CORE_COORDINATOR_SYNC_H
 #define COLUMBA_NODE_CORE_COORDINATOR_SYNC_H
@@ -115,5 +115,7 @@ void sync_channels_load(struct core *core, struct op *op, op_next *done);
 void sync_device_store(struct core *core, struct op *op, struct session *session, bool is_there,
                        op_next *done);
 /* The device has stopped polling: its row gets the time of its last request. Nobody waits. */
-void sync_lapse_store(struct core *core, struct session *session);
+void sync_lapse_store(struct core *core, struct session *session, enum device_presence presence);
+/* An operation that works for the session finds it gone. What it has taken is read again. */
+void sync_abandon(struct session *session);
 #endif
