@@ -80,6 +80,7 @@ struct host_link {
     bool is_outgoing;
     bool is_ready; /* the handshake is done */
     struct intake_asker asker;
+    struct id poller; /* the user of its last SYNC */
 };
 
 struct host_send {

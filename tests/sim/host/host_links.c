@@ -335,6 +335,9 @@ static void step_request(struct host *host, struct host_link *link, const struct
     event.request.request_id = frame->request_id;
     event.request.node = link->node;
     keyspace_enter(message, link->keyspace);
+    if (message->type == MESSAGE_SYNC && link->node == NODE_NONE) {
+        link->poller = message->sync.user;
+    }
     if (message->type == MESSAGE_SEND) {
         host->sends[host->send_next++ % HOST_SENDS_REMEMBERED] =
             (struct host_send){.connection = link->connection,
@@ -493,6 +496,18 @@ void host_links_resume(struct host *host)
     }
 }
 
+static void link_close(struct host *host, struct host_link *link)
+{
+    const struct event event = {
+        .type = EVENT_DISCONNECTED,
+        .disconnected = {.connection = link->connection, .user = link->poller}};
+    link_remove(host, link);
+    if (!id_is_zero(&event.disconnected.user)) {
+        core_step(host->core, &event);
+        host_effects_drain(host);
+    }
+}
+
 void host_link_input(struct host *host, const struct input *input)
 {
     if (input->type == INPUT_ACCEPTED && !host->is_listening) {
@@ -512,7 +527,7 @@ void host_link_input(struct host *host, const struct input *input)
         hello_send(host, link);
         break;
     case INPUT_CLOSED:
-        link_remove(host, link);
+        link_close(host, link);
         break;
     default:
         take_frame(host, link, input);
