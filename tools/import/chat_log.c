@@ -175,44 +175,29 @@ uint32_t chat_message_logs(const struct chat_message *message)
     return message->merged_logs | 1u << message->log_number % 32;
 }
 
-/* Two overlapping exports may lie in one folder. A line stands for one of each other file. */
-static bool overlap_merge(struct chat_message *messages, size_t count,
-                          const struct chat_message *line)
+/* WhatsApp's exports differ in mentions and captions. */
+static bool is_twin(const struct chat_message *a, const struct chat_message *b, uint32_t drift_ms)
 {
-    for (size_t back = 1; back <= count && back <= REPEAT_DISTANCE_MAX &&
-                          messages[count - back].ts_ms == line->ts_ms;
-         back++) {
-        struct chat_message *earlier = &messages[count - back];
-        if (earlier->log_number != line->log_number && is_same_line(earlier, line)) {
-            const uint32_t logs = chat_message_logs(earlier);
-            if (line->file != 0 || earlier->file == 0) {
-                *earlier = *line;
-            }
-            earlier->log_number = line->log_number;
-            earlier->merged_logs = logs;
-            return true;
-        }
-    }
-    return false;
+    return is_same_line(a, b) || (drift_ms > 0 && a->sender == b->sender &&
+                                  a->type == COLUMBA_TYPE_TEXT && b->type == COLUMBA_TYPE_TEXT &&
+                                  whatsapp_essence_hash(a->text) == whatsapp_essence_hash(b->text));
 }
 
-/* The same for WhatsApp, whose exports differ in times and mentions. It takes the earliest line
- * that its file has not had, so that a burst of equal ones pairs off. */
-static bool drift_merge(struct chat_message *messages, size_t count,
-                        const struct chat_message *line, uint32_t drift_ms)
+/* Two overlapping exports may lie in one folder. A line stands for one of each other file: for the
+ * earliest that its file has not had, so that a burst of equal ones pairs off. */
+static bool overlap_merge(struct chat_message *messages, size_t count,
+                          const struct chat_message *line, uint32_t drift_ms)
 {
     const uint32_t log = 1u << line->log_number % 32;
-    const uint64_t essence = whatsapp_essence_hash(line->text);
     struct chat_message *twin = NULL;
     for (size_t back = 1; back <= count && back <= REPEAT_DISTANCE_MAX &&
                           messages[count - back].ts_ms + drift_ms >= line->ts_ms;
          back++) {
         struct chat_message *earlier = &messages[count - back];
-        if (earlier->log_number != line->log_number && !(earlier->merged_logs & log) &&
-            earlier->sender == line->sender &&
-            (is_same_line(earlier, line) ||
-             (line->type == COLUMBA_TYPE_TEXT && earlier->type == COLUMBA_TYPE_TEXT &&
-              whatsapp_essence_hash(earlier->text) == essence))) {
+        /* The lines of one time come file by file, so these need no bit, which files share. */
+        const bool has_had = earlier->log_number == line->log_number ||
+                             (earlier->ts_ms != line->ts_ms && (earlier->merged_logs & log) != 0);
+        if (!has_had && is_twin(earlier, line, drift_ms)) {
             twin = earlier;
         }
     }
@@ -281,9 +266,8 @@ static void drop_repeated_rows(struct chat_reading *reading, struct chat_convers
         const size_t count_before = count;
         if (reading->log->is_table && is_repeated(messages, count, &messages[i])) {
             chat_reading_leave_out(reading, messages[i].line, "a repeated row");
-        } else if (drift_ms > 0
-                       ? drift_merge(messages, count, &messages[i], drift_ms)
-                       : !reading->log->is_table && overlap_merge(messages, count, &messages[i])) {
+        } else if (!reading->log->is_table &&
+                   overlap_merge(messages, count, &messages[i], drift_ms)) {
             chat_reading_leave_out(reading, messages[i].line,
                                    "a message that another file has too");
         } else if (overlaps != NULL && overlaps[file] &&
