@@ -5,6 +5,7 @@
 
 #include "base/assert.h"
 #include "tools/columba/columba_commands.h"
+#include "tools/import/alignment/chat_history.h"
 
 bool import_members_may_be_all(const struct chat_log *log,
                                const struct chat_conversation *conversation)
@@ -30,22 +31,6 @@ static bool name_add(struct tool *tool, json_t *names, const char *name, json_t 
 static bool stored_add(struct tool *tool, void *names, const struct columba_member *member)
 {
     return name_add(tool, names, member->name, json_integer((json_int_t)member->joined_at_ms));
-}
-
-/* The alignment has looked only for conversations that have messages. */
-static bool existence_find(struct tool *tool, struct chat_conversation *conversation)
-{
-    if (conversation->message_count > 0 || conversation->exists) {
-        return true;
-    }
-    struct columba_future *future =
-        columba_conversation_get(tool->client, conversation->name, NULL);
-    const bool is_unknown =
-        future != NULL && columba_future_wait(future) == COLUMBA_ERROR_UNKNOWN_CONVERSATION;
-    conversation->exists =
-        !is_unknown && tool_wait(tool, future, "looking for %s", conversation->name);
-    columba_future_destroy(future);
-    return is_unknown || conversation->exists;
 }
 
 /* No call lists former members, but the nodes let only those read who are or were members. */
@@ -98,7 +83,7 @@ bool import_members_read(struct import_members *members, struct tool *tool,
                          const struct chat_log *log, struct chat_conversation *conversation)
 {
     import_members_clear(members);
-    if (!existence_find(tool, conversation)) {
+    if (!chat_existence_find(tool, conversation)) {
         return false;
     }
     if (!conversation->exists) {

@@ -31,24 +31,11 @@ static void out_of_memory(struct naming *naming)
     naming->has_failed = true;
 }
 
-/* Takes the future over. NULL: there is no such conversation, or it has failed. */
-static struct columba_future *answer_wait(struct naming *naming, struct columba_future *future,
-                                          const char *name)
-{
-    if (future == NULL || columba_future_wait(future) != COLUMBA_ERROR_UNKNOWN_CONVERSATION) {
-        if (tool_wait(naming->tool, future, "looking for %s", name)) {
-            return future;
-        }
-        naming->has_failed = true;
-    }
-    columba_future_destroy(future);
-    return NULL;
-}
-
 static bool conversation_exists(struct naming *naming, const char *name)
 {
     struct columba_future *future =
-        answer_wait(naming, columba_conversation_get(naming->tool->client, name, NULL), name);
+        chat_answer_wait(naming->tool, columba_conversation_get(naming->tool->client, name, NULL),
+                         name, &naming->has_failed);
     const bool exists = future != NULL;
     columba_future_destroy(future);
     return exists;
@@ -106,15 +93,14 @@ static bool page_has_message(const struct naming *naming, const struct columba_h
  * stored conversation is this chat. Returns whether the search is over. */
 static bool candidate_try(struct naming *naming, const char *name)
 {
-    const uint64_t first_ms = naming->conversation->messages[0].ts_ms;
-    const struct columba_id after =
-        columba_message_id_make(first_ms > 0 ? first_ms - 1 : 0, 0, "-");
+    const struct columba_id after = chat_id_before(naming->conversation->messages[0].ts_ms);
     const struct columba_history_read read = {.conversation = name,
                                               .after = &after,
                                               .limit = COLUMBA_PAGE_MAX_ROWS,
                                               .oldest_first = true};
     struct columba_future *future =
-        answer_wait(naming, columba_history(naming->tool->client, &read, NULL), name);
+        chat_answer_wait(naming->tool, columba_history(naming->tool->client, &read, NULL), name,
+                         &naming->has_failed);
     const bool is_found =
         future != NULL && page_has_message(naming, columba_future_history(future));
     columba_future_destroy(future);

@@ -66,12 +66,10 @@ static bool overlap_read(struct search *search, const struct chat_conversation *
     const struct columba_id after = chat_id_before(first_ms > drift_ms ? first_ms - drift_ms : 0);
     const struct columba_history_read read = {
         .conversation = stored, .after = &after, .limit = COMPARED_MAX, .oldest_first = true};
-    struct columba_future *future = columba_history(search->tool->client, &read, NULL);
-    bool is_read = false;
-    if (future == NULL || columba_future_wait(future) != COLUMBA_ERROR_UNKNOWN_CONVERSATION) {
-        is_read = tool_wait(search->tool, future, "looking for %s", stored);
-        search->has_failed |= !is_read;
-    }
+    struct columba_future *future =
+        chat_answer_wait(search->tool, columba_history(search->tool->client, &read, NULL), stored,
+                         &search->has_failed);
+    const bool is_read = future != NULL;
     if (is_read) {
         *out_overlap = chat_overlap_of(search->log, conversation, columba_future_history(future));
     }
@@ -89,11 +87,11 @@ static enum match source_compare(struct search *search,
     if (conversation->settings.source == NULL) {
         return match;
     }
-    struct columba_future *future = columba_conversation_get(search->tool->client, stored, NULL);
-    if (future == NULL || columba_future_wait(future) != COLUMBA_ERROR_UNKNOWN_CONVERSATION) {
-        search->has_failed |= !tool_wait(search->tool, future, "looking for %s", stored);
-    }
-    const struct columba_conversation *found = columba_future_conversation(future);
+    struct columba_future *future =
+        chat_answer_wait(search->tool, columba_conversation_get(search->tool->client, stored, NULL),
+                         stored, &search->has_failed);
+    const struct columba_conversation *found =
+        future != NULL ? columba_future_conversation(future) : NULL;
     for (size_t i = 0; found != NULL && found->fields[i].name != NULL; i++) {
         if (strcmp(found->fields[i].name, IMPORT_SOURCE_FIELD) == 0) {
             const bool is_same = strcmp(found->fields[i].value, conversation->settings.source) == 0;
@@ -260,12 +258,12 @@ static void candidates_try(struct search *search, struct chat_conversation *conv
                  conversation->name, doubtful);
         search->has_failed = true;
     } else if (doubtful != NULL && !search->has_failed) {
-        tool_say(search->tool,
-                 "importing %s: '%s' has some of its messages, and may be the same chat; import it "
-                 "alone, "
-                 "with --conversation '%s' to merge the two, or with --conversation '%s' to keep "
-                 "them apart",
-                 conversation->name, doubtful, doubtful, conversation->name);
+        tool_say(
+            search->tool,
+            "importing %s: '%s' has some of its messages, and may be the same chat; import it "
+            "alone, with --conversation '%s' to merge the two, or with --conversation '%s' to keep "
+            "them apart",
+            conversation->name, doubtful, doubtful, conversation->name);
         search->has_failed = true;
     }
 }

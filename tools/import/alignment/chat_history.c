@@ -29,6 +29,32 @@ struct chat_period chat_period_of(const struct chat_conversation *conversation, 
     return period;
 }
 
+struct columba_future *chat_answer_wait(struct tool *tool, struct columba_future *future,
+                                        const char *conversation, bool *has_failed)
+{
+    if (future == NULL || columba_future_wait(future) != COLUMBA_ERROR_UNKNOWN_CONVERSATION) {
+        if (tool_wait(tool, future, "looking for %s", conversation)) {
+            return future;
+        }
+        *has_failed = true;
+    }
+    columba_future_destroy(future);
+    return NULL;
+}
+
+bool chat_existence_find(struct tool *tool, struct chat_conversation *conversation)
+{
+    const char *name = conversation->name;
+    bool has_failed = false;
+    if (conversation->message_count == 0 && !conversation->exists) {
+        struct columba_future *future = chat_answer_wait(
+            tool, columba_conversation_get(tool->client, name, NULL), name, &has_failed);
+        conversation->exists = future != NULL;
+        columba_future_destroy(future);
+    }
+    return !has_failed;
+}
+
 bool chat_history_visit(struct tool *tool, const char *conversation, struct chat_period period,
                         chat_history_visitor visit, void *user)
 {
@@ -40,12 +66,11 @@ bool chat_history_visit(struct tool *tool, const char *conversation, struct chat
                                         .limit = COLUMBA_PAGE_MAX_ROWS,
                                         .oldest_first = true};
     for (bool goes_on = true; goes_on;) {
-        struct columba_future *future = columba_history(tool->client, &read, NULL);
-        const bool is_unknown =
-            future != NULL && columba_future_wait(future) == COLUMBA_ERROR_UNKNOWN_CONVERSATION;
-        if (is_unknown || !tool_wait(tool, future, "reading %s", conversation)) {
-            columba_future_destroy(future);
-            return is_unknown;
+        bool has_failed = false;
+        struct columba_future *future = chat_answer_wait(
+            tool, columba_history(tool->client, &read, NULL), conversation, &has_failed);
+        if (future == NULL) {
+            return !has_failed;
         }
         const struct columba_history_page *page = columba_future_history(future);
         for (size_t i = 0; goes_on && i < page->count; i++) {
