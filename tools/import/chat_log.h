@@ -83,6 +83,7 @@ struct chat_message {
     bool may_be_medium;      /* WhatsApp: another export may have another text for it */
     bool is_paired;          /* with a stored medium, by sender and time alone */
     bool is_other_version;   /* likewise with a stored text, where one of the two is edited */
+    bool has_misread_text;   /* the stored one is what an earlier release makes of it */
     bool is_renamed;         /* its sender is the stored one, not the export's */
     bool lacks_parent;       /* source_reply_to is not in the file */
 };
@@ -125,6 +126,14 @@ struct chat_conversation {
     uint64_t until_ms; /* exclusive */
 };
 
+struct chat_period {
+    uint64_t from_ms;
+    uint64_t until_ms; /* exclusive; 0: no bound */
+};
+
+/* --misread: what becomes of that which earlier releases have stored wrongly. */
+enum chat_misreads { CHAT_MISREADS_ASK, CHAT_MISREADS_CORRECT, CHAT_MISREADS_KEEP };
+
 struct chat_log {
     struct chat_conversation *conversations; /* in the order of their first message */
     size_t conversation_count;
@@ -141,6 +150,9 @@ struct chat_log {
     uint64_t bad_lines;
     uint64_t unused_files;
     uint32_t drift_ms; /* by which two exports may disagree on a message's time */
+    /* Of the lines that earlier releases may have taken for messages. Zero: there are none. */
+    struct chat_period events;
+    enum chat_misreads misreads;
     bool has_several_files;
     bool is_named_by_option;
     bool pairs_edits; /* an edited message has no id, and is recognised by sender and time */
@@ -207,6 +219,7 @@ struct chat_log_options {
     uint64_t now_ms;      /* bounds the times that are taken */
     enum date_order date_order;
     enum chat_files files;
+    enum chat_misreads misreads;
     struct input_settings input;
     struct csv_options csv;
     struct chat_membership membership;

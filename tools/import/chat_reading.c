@@ -329,6 +329,34 @@ bool chat_reading_guessed_name(struct chat_reading *reading, struct slice conver
            (chat_draft_add_created(reading, name, draft) && spool_if_full(reading));
 }
 
+void chat_reading_event(struct chat_reading *reading, int64_t ts_ms)
+{
+    struct chat_period *events = &reading->log->events;
+    const uint64_t drift_ms = reading->log->drift_ms;
+    if (ts_ms <= (int64_t)drift_ms) {
+        return;
+    }
+    if (events->until_ms == 0 || (uint64_t)ts_ms - drift_ms < events->from_ms) {
+        events->from_ms = (uint64_t)ts_ms - drift_ms;
+    }
+    if ((uint64_t)ts_ms + drift_ms >= events->until_ms) {
+        events->until_ms = (uint64_t)ts_ms + drift_ms + 1;
+    }
+}
+
+bool chat_reading_former(struct chat_reading *reading, const char *conversation, const char *former)
+{
+    char name[COLUMBA_NAME_MAX_BYTES + 1];
+    char former_name[COLUMBA_NAME_MAX_BYTES + 1];
+    if (!chat_name_normalize(conversation, name) || !chat_name_normalize(former, former_name) ||
+        strcmp(name, former_name) == 0) {
+        return true;
+    }
+    json_t *names = json_child(json_child(reading->log->renames, "former"), name);
+    return json_object_set_new_nocheck(names, former_name, json_true()) == 0 ||
+           chat_reading_fail(reading, "out of memory");
+}
+
 bool chat_reading_profile(struct chat_reading *reading, const char *user, const char *display_name,
                           const char *avatar)
 {

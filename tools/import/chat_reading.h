@@ -145,6 +145,11 @@ bool chat_reading_decode(struct chat_reading *reading, uint64_t line, struct sli
 /* False: the evidence does not decide (said). */
 bool chat_reading_date_order(struct chat_reading *reading, const struct date_evidence *evidence,
                              enum date_order *out_order);
+/* A line of this time is no message, although earlier releases may have stored it as one. */
+void chat_reading_event(struct chat_reading *reading, int64_t ts_ms);
+/* Earlier releases store the current file's messages under another name. False: no memory. */
+bool chat_reading_former(struct chat_reading *reading, const char *conversation,
+                         const char *former);
 /* Counts the messages of one conversation that were out of order. */
 void chat_reading_unordered(struct chat_reading *reading, size_t count, uint64_t first_line);
 /* Says what was counted since the last call. */

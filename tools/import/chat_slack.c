@@ -534,10 +534,10 @@ static bool folder_repair(struct slack *slack, const char *folder)
                                  "name");
     }
     json_object_set_new_nocheck(slack->channels, folder, json_string(channel));
-    if (channel != normal) {
+    if (slack->reading->options->misreads == CHAT_MISREADS_KEEP && channel != normal) {
         json_object_set_new_nocheck(slack->misnamed, folder, json_true());
     }
-    return true;
+    return chat_reading_former(slack->reading, channel, name);
 }
 
 /* Sets slack->conversation for the current file. False: failed (said). */

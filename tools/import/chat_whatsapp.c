@@ -176,11 +176,15 @@ bool chat_whatsapp_recognises(const char *line)
  */
 
 /* A place and a file are marked as notices are, but somebody has sent them. */
+static bool is_marked_notice(const char *body)
+{
+    return strncmp(body, OWN_MARK, strlen(OWN_MARK)) == 0 && !whatsapp_has_ios_marker(body) &&
+           !strstr(body, "://");
+}
+
 static bool is_notice(const struct whatsapp_head *head)
 {
-    const char *body = head->text + head->body;
-    return head->may_be_notice && strncmp(body, OWN_MARK, strlen(OWN_MARK)) == 0 &&
-           !whatsapp_has_ios_marker(body) && !strstr(body, "://");
+    return head->may_be_notice && is_marked_notice(head->text + head->body);
 }
 
 /* Blank lines at the end of the file are an editor's. */
@@ -210,6 +214,11 @@ static bool is_about(const char *body, const char *sender)
                          : NULL;
     return at && (at == notice || !isalnum((unsigned char)at[-1])) &&
            !isalnum((unsigned char)at[strlen(sender)]);
+}
+
+bool chat_whatsapp_is_event(const char *sender, const char *text)
+{
+    return sender[0] == '~' && is_marked_notice(text) && is_about(text, without_tilde(sender));
 }
 
 static bool is_own(const struct whatsapp *chat, const char *sender)
@@ -377,6 +386,9 @@ static bool notice_read(struct whatsapp *chat, const char *text)
     chat_name_clean(slice_of(text, strcspn(text, "\n")), notice);
     int64_t ts_ms = 0;
     const enum chat_presence line = notice_presence(chat, &ts_ms);
+    if (memchr(chat->head.text, '~', chat->head.name_end)) {
+        chat_reading_event(chat->reading, ts_ms);
+    }
     if (!later_admissions_doubt(chat, line, ts_ms)) {
         return false;
     }

@@ -5,37 +5,13 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "tools/columba/import_export/import_misreads.h"
 #include "tools/import/alignment/chat_history.h"
 #include "tools/import/chat_options.h"
 #include "tools/import/text_repair.h"
 
-/* Of the names in one message, which must leave space for its advice. */
-#define NAMES_BYTES 400U
-
-/* Names every one of them, in as many messages as that takes. */
-static void users_report(const struct import_access *access, const char *conversation,
-                         json_t *users, void (*say)(struct tool *tool, const char *format, ...),
-                         const char *what)
-{
-    char names[NAMES_BYTES + COLUMBA_NAME_MAX_BYTES + sizeof(", ''")];
-    size_t used = 0;
-    size_t left = json_object_size(users);
-    const char *name;
-    const json_t *unused;
-    json_object_foreach(users, name, unused)
-    {
-        used += (size_t)snprintf(names + used, sizeof(names) - used, "%s'%s'", used > 0 ? ", " : "",
-                                 name);
-        COLUMBA_ASSERT(used < sizeof(names));
-        left--;
-        if (used >= NAMES_BYTES || left == 0) {
-            say(access->tool, "importing %s: %s: %s", conversation, what, names);
-            used = 0;
-        }
-    }
-}
-
 struct search {
+    const struct chat_log *log;
     const struct chat_conversation *conversation;
     bool is_found;
 };
@@ -43,8 +19,9 @@ struct search {
 static bool unexported_seek(void *user, const struct columba_message *stored)
 {
     struct search *search = user;
-    search->is_found =
-        !stored->is_deleted && chat_message_find(search->conversation, &stored->id) == NULL;
+    search->is_found = !stored->is_deleted &&
+                       chat_message_find(search->conversation, &stored->id) == NULL &&
+                       !import_misreads_is_event(search->log, search->conversation, stored);
     return !search->is_found;
 }
 
@@ -52,7 +29,7 @@ static bool unexported_find(struct import_access *access,
                             const struct chat_conversation *conversation)
 {
     const struct chat_period period = {conversation->from_ms, conversation->until_ms};
-    struct search search = {.conversation = conversation};
+    struct search search = {.log = access->log, .conversation = conversation};
     const bool is_read =
         chat_history_visit(access->tool, conversation->name, period, unexported_seek, &search);
     access->has_unexported = search.is_found;
@@ -94,12 +71,12 @@ static void question_ask(struct import_access *access, const char *conversation)
         return;
     }
     if (access->adds_messages) {
-        users_report(access, conversation, members->absent, tool_say,
-                     "these would read new messages, but are not members in the export");
+        import_users_report(access->tool, conversation, members->absent, tool_say,
+                            "these would read new messages, but are not members in the export");
     }
     if (access->has_unexported) {
-        users_report(access, conversation, members->newcomers, tool_say,
-                     "these would join, and read stored messages that the export lacks");
+        import_users_report(access->tool, conversation, members->newcomers, tool_say,
+                            "these would join, and read stored messages that the export lacks");
     }
     tool_say(access->tool,
              "importing %s: say who its members are, with --readers export, stored or both%s",
@@ -110,16 +87,18 @@ static void conversation_judge(struct import_access *access, const char *convers
 {
     const struct import_members *members = &access->members;
     if (members->are_all) {
-        users_report(access, conversation, members->former, tool_warn,
-                     "these are members in the export, but have left the stored conversation and "
-                     "stay out until you run 'columba members add'");
+        import_users_report(
+            access->tool, conversation, members->former, tool_warn,
+            "these are members in the export, but have left the stored conversation and "
+            "stay out until you run 'columba members add'");
     }
     if (access->choice == IMPORT_READERS_STORED) {
-        users_report(access, conversation, members->newcomers, tool_warn,
-                     "--readers stored does not add");
+        import_users_report(access->tool, conversation, members->newcomers, tool_warn,
+                            "--readers stored does not add");
     }
     if (access->choice == IMPORT_READERS_EXPORT) {
-        users_report(access, conversation, members->absent, tool_warn, "--readers export removes");
+        import_users_report(access->tool, conversation, members->absent, tool_warn,
+                            "--readers export removes");
         return;
     }
     exclusions_check(access, conversation);
@@ -131,8 +110,8 @@ static void conversation_judge(struct import_access *access, const char *convers
         question_ask(access, conversation);
         return;
     }
-    users_report(access, conversation, members->absent, tool_warn,
-                 "these stay members, although they are not in the export (see --readers)");
+    import_users_report(access->tool, conversation, members->absent, tool_warn,
+                        "these stay members, although they are not in the export (see --readers)");
 }
 
 bool import_access_check(struct import_access *access, struct chat_conversation *conversation)
@@ -158,8 +137,20 @@ bool import_access_check(struct import_access *access, struct chat_conversation 
         !unexported_find(access, conversation)) {
         return false;
     }
-    if (conversation->until_ms == 0) {
-        conversation_judge(access, conversation->name);
+    if (conversation->until_ms > 0) {
+        return true;
+    }
+    json_t *leavers = import_misreads_leavers(access->log, conversation->name);
+    const char *name;
+    const json_t *unused;
+    json_object_foreach(leavers, name, unused)
+    {
+        json_object_del(access->members.absent, name);
+    }
+    conversation_judge(access, conversation->name);
+    if (leavers != NULL && json_object_update(access->members.former, leavers) != 0) {
+        tool_say(access->tool, "out of memory");
+        return false;
     }
     return true;
 }
@@ -226,8 +217,8 @@ bool import_access_check_files(struct import_access *access,
         tool_say(access->tool, "out of memory");
     } else if (json_object_size(users) > 0) {
         access->questions++;
-        users_report(access, conversation->name, users, tool_say,
-                     "these would read messages from files in which they do not occur");
+        import_users_report(access->tool, conversation->name, users, tool_say,
+                            "these would read messages from files in which they do not occur");
         tool_say(access->tool,
                  "importing %s: import each file alone with a --conversation of its own, or pass "
                  "--readers both if all files are of one chat",
@@ -262,22 +253,6 @@ bool import_access_revoke(struct import_access *access, struct chat_conversation
     if (access->choice != IMPORT_READERS_EXPORT) {
         return true;
     }
-    if (!import_members_read(&access->members, access->tool, access->log, conversation)) {
-        return false;
-    }
-    const char *name;
-    const json_t *unused;
-    json_object_foreach(access->members.absent, name, unused)
-    {
-        const struct columba_members_change change = {
-            .conversation = conversation->name, .members = &name, .member_count = 1};
-        struct columba_future *future = columba_members_remove(access->tool->client, &change, NULL);
-        const bool is_removed =
-            tool_wait(access->tool, future, "removing %s from %s", name, conversation->name);
-        columba_future_destroy(future);
-        if (!is_removed) {
-            return false;
-        }
-    }
-    return true;
+    return import_members_read(&access->members, access->tool, access->log, conversation) &&
+           import_members_remove(access->tool, conversation->name, access->members.absent);
 }

@@ -1,11 +1,36 @@
 #include "tools/columba/import_export/import_members.h"
 
+#include <stdio.h>
 #include <string.h>
 #include <strings.h>
 
 #include "base/assert.h"
 #include "tools/columba/columba_commands.h"
 #include "tools/import/alignment/chat_history.h"
+
+/* Of the names in one message, which must leave space for its advice. */
+#define NAMES_BYTES 400U
+
+void import_users_report(struct tool *tool, const char *conversation, json_t *users,
+                         void (*say)(struct tool *tool, const char *format, ...), const char *what)
+{
+    char names[NAMES_BYTES + COLUMBA_NAME_MAX_BYTES + sizeof(", ''")];
+    size_t used = 0;
+    size_t left = json_object_size(users);
+    const char *name;
+    const json_t *unused;
+    json_object_foreach(users, name, unused)
+    {
+        used += (size_t)snprintf(names + used, sizeof(names) - used, "%s'%s'", used > 0 ? ", " : "",
+                                 name);
+        COLUMBA_ASSERT(used < sizeof(names));
+        left--;
+        if (used >= NAMES_BYTES || left == 0) {
+            say(tool, "importing %s: %s: %s", conversation, what, names);
+            used = 0;
+        }
+    }
+}
 
 bool import_members_may_be_all(const struct chat_log *log,
                                const struct chat_conversation *conversation)
@@ -31,6 +56,34 @@ static bool name_add(struct tool *tool, json_t *names, const char *name, json_t 
 static bool stored_add(struct tool *tool, void *names, const struct columba_member *member)
 {
     return name_add(tool, names, member->name, json_integer((json_int_t)member->joined_at_ms));
+}
+
+json_t *import_members_list(struct tool *tool, const char *conversation)
+{
+    json_t *names = json_object();
+    if (!command_each_member(tool, conversation, NULL, stored_add, names)) {
+        json_decref(names);
+        return NULL;
+    }
+    return names;
+}
+
+bool import_members_remove(struct tool *tool, const char *conversation, json_t *users)
+{
+    const char *name;
+    const json_t *unused;
+    json_object_foreach(users, name, unused)
+    {
+        const struct columba_members_change change = {
+            .conversation = conversation, .members = &name, .member_count = 1};
+        struct columba_future *future = columba_members_remove(tool->client, &change, NULL);
+        const bool is_removed = tool_wait(tool, future, "removing %s from %s", name, conversation);
+        columba_future_destroy(future);
+        if (!is_removed) {
+            return false;
+        }
+    }
+    return true;
 }
 
 /* No call lists former members, but the nodes let only those read who are or were members. */
@@ -89,11 +142,11 @@ bool import_members_read(struct import_members *members, struct tool *tool,
     if (!conversation->exists) {
         return true;
     }
-    *members = (struct import_members){.stored = json_object(),
+    *members = (struct import_members){.stored = import_members_list(tool, conversation->name),
                                        .absent = json_object(),
                                        .newcomers = json_object(),
                                        .former = json_object()};
-    if (!command_each_member(tool, conversation->name, NULL, stored_add, members->stored)) {
+    if (members->stored == NULL) {
         return false;
     }
     members->are_all =
@@ -129,8 +182,8 @@ void import_members_clear(struct import_members *members)
 bool import_members_compare(struct tool *tool, const struct chat_conversation *conversation,
                             const char *stored, bool *out_are_equal)
 {
-    json_t *names = json_object();
-    const bool is_read = command_each_member(tool, stored, NULL, stored_add, names);
+    json_t *names = import_members_list(tool, stored);
+    const bool is_read = names != NULL;
     size_t count = 0;
     size_t shared = 0;
     for (size_t i = 0; i < conversation->member_count; i++) {

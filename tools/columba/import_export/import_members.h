@@ -21,6 +21,12 @@ struct import_members {
 bool import_members_may_be_all(const struct chat_log *log,
                                const struct chat_conversation *conversation);
 
+/* Names every one of the users, who are the keys, in as many messages as that takes. */
+void import_users_report(struct tool *tool, const char *conversation, json_t *users,
+                         void (*say)(struct tool *tool, const char *format, ...), const char *what);
+/* Like `stored` above, and the caller's to free. NULL: failed (reported). */
+json_t *import_members_list(struct tool *tool, const char *conversation);
+
 /* These return false after a reported failure. */
 
 /* After import_align. Replaces what `members` holds, which starts as zero. If the conversation does
@@ -28,6 +34,7 @@ bool import_members_may_be_all(const struct chat_log *log,
 bool import_members_read(struct import_members *members, struct tool *tool,
                          const struct chat_log *log, struct chat_conversation *conversation);
 void import_members_clear(struct import_members *members);
+bool import_members_remove(struct tool *tool, const char *conversation, json_t *users);
 /* Whether the stored conversation has exactly the members of this one. */
 bool import_members_compare(struct tool *tool, const struct chat_conversation *conversation,
                             const char *stored, bool *out_are_equal);

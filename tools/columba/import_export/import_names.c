@@ -202,54 +202,10 @@ static void telegram_conversation_find(struct naming *naming)
     }
 }
 
-/* ---- IRC ---- */
-
-struct line_search {
-    const struct chat_conversation *conversation;
-    bool is_found;
-};
-
-static bool line_seek(void *user, const struct columba_message *stored)
-{
-    struct line_search *search = user;
-    search->is_found = chat_message_find(search->conversation, &stored->id) != NULL;
-    return !search->is_found;
-}
-
-/* 0.5.0 spreads an archive over conversations such as "2023" and "kiln.1". The channel can continue
- * in none of them, and must not be stored a second time unasked. */
-static void irc_former_names_check(struct naming *naming)
-{
-    const struct chat_conversation *conversation = naming->conversation;
-    json_t *names =
-        json_object_get(json_object_get(naming->log->renames, "former"), conversation->name);
-    const char *former;
-    const json_t *unused;
-    json_object_foreach(names, former, unused)
-    {
-        struct line_search search = {.conversation = conversation};
-        if (conversation->message_count == 0 || naming->has_failed) {
-            return;
-        }
-        const struct chat_period period = chat_period_of(conversation, 0);
-        naming->has_failed = !chat_history_visit(naming->tool, former, period, line_seek, &search);
-        if (search.is_found) {
-            tool_say(naming->tool,
-                     "importing %s: an earlier import stored some of its messages in '%s'; import "
-                     "those files alone with --conversation '%s' to continue there, or all with "
-                     "--conversation '%s' to store them again under that name",
-                     conversation->name, former, former, conversation->name);
-            naming->has_failed = true;
-        }
-    }
-}
-
 static void conversation_find(struct naming *naming)
 {
     struct chat_conversation *conversation = naming->conversation;
-    if (strcmp(naming->log->format, "irc") == 0 && !naming->log->is_rewound) {
-        irc_former_names_check(naming);
-    } else if (conversation->from_ms > 0 || naming->log->is_rewound) { /* it has been decided */
+    if (conversation->from_ms > 0 || naming->log->is_rewound) { /* it has been decided */
         const char *name = json_string_value(json_object_get(
             json_object_get(naming->log->renames, "conversations"), conversation->name));
         conversation->exported_name = name != NULL ? conversation->name : NULL;

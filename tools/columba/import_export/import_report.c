@@ -269,7 +269,7 @@ static void remarks_print(const struct import_report *report)
     if (report->file_less > 0) {
         tool_say(report->tool,
                  "%" PRIu64 " files were skipped, because their messages are already stored "
-                 "without them and an import never changes a message",
+                 "without them and an import never adds a file to a message",
                  report->file_less);
     }
     if (report->differing > 0) {

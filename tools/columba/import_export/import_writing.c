@@ -253,13 +253,25 @@ static void create_conversation(struct import *import, size_t number, const char
            count * COLUMBA_ID_TEXT_BYTES, number, 1, create_landed);
 }
 
+static void misreads_step(struct import *import,
+                          bool (*step)(const struct import_misreads *misreads,
+                                       const struct chat_conversation *conversation))
+{
+    for (size_t i = 0; i < import->log->conversation_count && !import->is_aborted; i++) {
+        if (!import->has_failed[i] &&
+            !step(&import->plan->misreads, &import->log->conversations[i])) {
+            import->has_failed[i] = true;
+        }
+    }
+}
+
 static void prepare_conversations(struct import *import)
 {
     for (size_t i = 0; i < import->log->conversation_count && !import->is_aborted; i++) {
         struct chat_conversation *conversation = &import->log->conversations[i];
         import->is_aborted =
             has_settings(conversation) && !chat_existence_find(import->tool, conversation);
-        import->has_failed[i] = !import_access_withhold(&import->plan->access, conversation);
+        import->has_failed[i] |= !import_access_withhold(&import->plan->access, conversation);
     }
 }
 
@@ -568,6 +580,7 @@ static bool import_part(struct import *import)
     if (import->log->is_rewound && !import_plan_align(import->plan)) {
         return false;
     }
+    misreads_step(import, import_misreads_correct);
     if (count > 0) {
         prepare_conversations(import);
         create_conversations(import);
@@ -583,6 +596,7 @@ static bool import_part(struct import *import)
         import_columns(import);
     }
     import_inboxes(import);
+    misreads_step(import, import_misreads_vacate);
     import->plan->report.failed += count_failed(import);
     return true;
 }

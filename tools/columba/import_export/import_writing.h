@@ -7,6 +7,7 @@
  *   3. the messages with their files (import_files.h), then those columns that a table's rows
  *      have (chat_columns.h)
  *   4. the members' inbox rows: newest message, everything read
+ * Corrections (import_misreads.h) come before the first step and after the last.
  * The users' profiles follow the last part (import_profiles.h).
  *
  * Each step may be repeated without an effect, so an import that broke off is simply run again;

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <xxhash.h>
 
 #include "tools/import/chat_columns.h"
 #include "tools/import/chat_options.h"
@@ -198,6 +199,10 @@ static void sameness_note(const struct walk *walk, const struct columba_message 
     message->is_stored = chat_message_difference(&expected, stored) == NULL &&
                          (stored->edit_number > 0 || stored->type == COLUMBA_TYPE_SECURE ||
                           stored->is_encrypted == (walk->alignment->tool->key_file != NULL));
+    message->has_misread_text =
+        message->is_stored && message->has_foreign_id && message->other_text_hash != 0 &&
+        stored->edit_number == 0 &&
+        XXH3_64bits(stored->body, stored->body_bytes) == message->other_text_hash;
     if (!message->is_stored || message->file == 0 || stored->edit_number > 0) {
         return;
     }

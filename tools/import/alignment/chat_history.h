@@ -7,11 +7,6 @@
 #include "tools/common/tool.h"
 #include "tools/import/chat_log.h"
 
-struct chat_period {
-    uint64_t from_ms;
-    uint64_t until_ms; /* exclusive; 0: no bound */
-};
-
 /* The last possible id before this time. */
 struct columba_id chat_id_before(uint64_t time_ms);
 /* From the first to the last of its messages, of which it must have one, with a margin on both

@@ -318,9 +318,20 @@ static bool is_status(const char *text)
     return fnmatch("@(Now talking [io]n [#&]|Topic for [#&]|Topic is '|Set by * on |Channel "
                    "[#&]|You are now known as |You have left channel |Disconnected [(]|Loaded log "
                    "from |Joins: |Parts: |Quits: |Looking up *.|Connecting to *.|Connected. Now "
-                   "logging "
-                   "in|Capabilities @(supported|requested|acknowledged): )*",
+                   "logging in|Capabilities @(supported|requested|acknowledged): )*",
                    text, FNM_EXTMATCH) == 0;
+}
+
+bool chat_irc_is_event(const char *sender, const char *text)
+{
+    /* The start of a line decides whether it is a status. */
+    char line[2 * NICK_BYTES];
+    if (strncmp(text, "/me ", strlen("/me ")) != 0) {
+        return false;
+    }
+    text += strlen("/me ");
+    snprintf(line, sizeof(line), "%s %s", sender, text);
+    return is_event(text) || is_status(line);
 }
 
 /* Nick and text of what stands behind a stamp; an action is "/me …". False: it is no message. */
@@ -410,7 +421,7 @@ static bool take_stamped(struct irc *irc, uint64_t line, const struct irc_stamp 
     char nick[NICK_BYTES];
     char action[COLUMBA_BODY_MAX_BYTES + 8];
     const char *said;
-    bool is_action;
+    bool is_action = false;
     int64_t ts_ms;
     if (fnmatch(" --- ??? ??? ?? ????", text, 0) == 0 &&
         take_long_date(text, &irc->day)) { /* eggdrop */
@@ -419,6 +430,9 @@ static bool take_stamped(struct irc *irc, uint64_t line, const struct irc_stamp 
     }
     bool is_known = find_time(irc, stamp, &ts_ms);
     if (!message_parse(text, nick, &said, &is_action)) {
+        if (is_known && is_action) {
+            chat_reading_event(reading, ts_ms);
+        }
         chat_reading_leave_out(reading, line, "an event (a join, a part, a mode)");
         return true;
     }
@@ -570,17 +584,13 @@ static bool name_find(struct irc *irc)
 {
     char former[COLUMBA_NAME_MAX_BYTES + 1];
     memcpy(former, irc->conversation, sizeof(former));
-    if (!irc_archive_name(irc->reading, irc->conversation)) {
+    if (irc->reading->options->misreads != CHAT_MISREADS_KEEP &&
+        !irc_archive_name(irc->reading, irc->conversation)) {
         return false;
     }
     keep_channel(former);
     keep_channel(irc->conversation);
-    if (strcmp(former, irc->conversation) == 0) {
-        return true;
-    }
-    json_t *names = json_child(json_child(irc->reading->log->renames, "former"), irc->conversation);
-    return json_object_set_new_nocheck(names, former, json_true()) == 0 ||
-           chat_reading_fail(irc->reading, "out of memory");
+    return chat_reading_former(irc->reading, irc->conversation, former);
 }
 
 /* A private chat has the other person's name, in everybody's logs. Folders that are named by
