@@ -525,6 +525,13 @@ static bool chat_read(struct telegram *telegram, const struct heading *heading)
     if (telegram->reading->log->total_messages == taken) {
         return true;
     }
+    /* Which chats --conversation puts together. */
+    json_t *chats =
+        json_child(json_child(telegram->reading->log->renames, "chats"), telegram->chat);
+    if (json_object_set_new_nocheck(chats, is_private ? telegram->reading->file->path : heading->id,
+                                    json_true()) != 0) {
+        return chat_reading_fail(telegram->reading, "out of memory");
+    }
     return settings_take(telegram, heading) &&
            (!is_private || chat_name_claim_for_file(telegram->reading, telegram->chat));
 }

@@ -1,5 +1,6 @@
 #include "tools/columba/import_export/import_access.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -7,6 +8,7 @@
 #include "base/assert.h"
 #include "tools/columba/import_export/import_misreads.h"
 #include "tools/import/alignment/chat_history.h"
+#include "tools/import/alignment/chat_renames.h"
 #include "tools/import/chat_options.h"
 #include "tools/import/text_repair.h"
 
@@ -162,54 +164,80 @@ static uint32_t files_of(const json_t *entry)
     return (uint32_t)json_integer_value(entry);
 }
 
-static bool files_note(struct import_access *access, const struct chat_conversation *conversation)
+/* `senders`: the files in which each writes. `sets`: for each set of files, how many messages of
+ * each sender are in exactly those. */
+static bool files_note(json_t *senders, json_t *sets, const struct chat_conversation *conversation)
 {
-    json_t *senders = json_child(access->log->renames, "files of senders");
-    json_t *sets = json_child(access->log->renames, "files of messages");
     int failure = 0;
     for (size_t i = 0; i < conversation->message_count; i++) {
         const struct chat_message *message = &conversation->messages[i];
         const uint32_t files = chat_message_logs(message);
         const uint32_t all = files | files_of(json_object_get(senders, message->sender));
+        char key[sizeof("4294967295")];
+        snprintf(key, sizeof(key), "%" PRIu32, files);
+        json_t *counts = json_child(sets, key);
+        const json_int_t count = json_integer_value(json_object_get(counts, message->sender));
         failure |= json_object_set_new_nocheck(senders, message->sender, json_integer(all));
-        failure |= json_object_setn_new_nocheck(sets, (const char *)&files, sizeof(files),
-                                                json_integer(files));
+        failure |= json_object_set_new_nocheck(counts, message->sender, json_integer(count + 1));
     }
     return failure == 0;
 }
 
-/* Whether some message is in none of the files in which this member has written. */
-static bool reads_other_file(const struct chat_log *log, const struct chat_member *member)
+static bool is_dialogue(json_t *counts)
 {
-    const json_t *senders = json_object_get(log->renames, "files of senders");
-    const uint32_t own = files_of(json_object_get(senders, member->name));
-    json_t *sets = json_object_get(log->renames, "files of messages");
+    json_int_t sum = 0;
     const char *unused;
-    const json_t *files;
-    json_object_foreach(sets, unused, files)
+    const json_t *count;
+    json_object_foreach(counts, unused, count)
     {
-        if (own != 0 && (files_of(files) & own) == 0) {
-            return true;
+        sum += json_integer_value(count);
+    }
+    return json_object_size(counts) > 1 && sum >= CHAT_DIALOGUE_MIN;
+}
+
+/* Whether some message is in none of the `own` files. Files that share a dialogue count as one. */
+static bool reads_other_file(json_t *sets, uint32_t own)
+{
+    bool has_other = false;
+    for (uint32_t before = 0; before != own;) {
+        const char *key;
+        json_t *counts;
+        before = own;
+        has_other = false;
+        json_object_foreach(sets, key, counts)
+        {
+            const uint32_t files = (uint32_t)strtoul(key, NULL, 10);
+            has_other |= (files & own) == 0;
+            own |= (files & own) != 0 && (files & ~own) != 0 && is_dialogue(counts) ? files : 0;
         }
     }
-    return false;
+    return has_other;
 }
 
 bool import_access_check_files(struct import_access *access,
                                const struct chat_conversation *conversation)
 {
     const struct chat_log *log = access->log;
+    const json_t *chats =
+        json_object_get(json_object_get(log->renames, "chats"), conversation->name);
     COLUMBA_ASSERT(!log->is_rewound);
     if (!log->has_several_files || !log->is_named_by_option ||
         access->choice == IMPORT_READERS_BOTH ||
-        (strcmp(log->format, "whatsapp") != 0 && strcmp(log->format, "telegram") != 0)) {
+        (strcmp(log->format, "whatsapp") != 0 && json_object_size(chats) <= 1)) {
         return true;
     }
+    json_t *senders = json_child(log->renames, "files of senders");
+    json_t *sets = json_child(log->renames, "files of messages");
+    if (conversation->from_ms == 0) {
+        json_object_clear(senders);
+        json_object_clear(sets);
+    }
     json_t *users = json_object();
-    bool has_memory = files_note(access, conversation);
+    bool has_memory = files_note(senders, sets, conversation);
     for (size_t i = 0; conversation->until_ms == 0 && i < conversation->member_count; i++) {
         const struct chat_member *member = &conversation->members[i];
-        if (!member->has_left && reads_other_file(log, member)) {
+        if (!member->has_left &&
+            reads_other_file(sets, files_of(json_object_get(senders, member->name)))) {
             has_memory &= json_object_set_new_nocheck(users, member->name, json_true()) == 0;
         }
     }

@@ -1,5 +1,6 @@
 #include "tools/columba/import_export/import_overlaps.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -79,6 +80,19 @@ static bool overlap_read(struct search *search, const struct chat_conversation *
 
 enum match { MATCH_NONE, MATCH_UNLIKELY, MATCH_DOUBTFUL, MATCH_PROVEN };
 
+/* A name that has passed to another user leaves one id of a direct conversation as it was. The
+ * ids of two workspaces have nothing in common, and say nothing about the people. */
+static bool is_of_other_workspace(const char *source, const char *stored)
+{
+    char ids[4][64 + 1];
+    if (sscanf(source, "slack:%64[^,],%64s", ids[0], ids[1]) != 2 ||
+        sscanf(stored, "slack:%64[^,],%64s", ids[2], ids[3]) != 2) {
+        return false;
+    }
+    return strcmp(ids[0], ids[2]) != 0 && strcmp(ids[0], ids[3]) != 0 &&
+           strcmp(ids[1], ids[2]) != 0 && strcmp(ids[1], ids[3]) != 0;
+}
+
 /* In doubt unless both have an id. */
 static enum match source_compare(struct search *search,
                                  const struct chat_conversation *conversation, const char *stored)
@@ -93,9 +107,18 @@ static enum match source_compare(struct search *search,
     const struct columba_conversation *found =
         future != NULL ? columba_future_conversation(future) : NULL;
     for (size_t i = 0; found != NULL && found->fields[i].name != NULL; i++) {
-        if (strcmp(found->fields[i].name, IMPORT_SOURCE_FIELD) == 0) {
-            const bool is_same = strcmp(found->fields[i].value, conversation->settings.source) == 0;
-            match = is_same ? MATCH_PROVEN : MATCH_NONE;
+        const char *source = found->fields[i].value;
+        if (strcmp(found->fields[i].name, IMPORT_SOURCE_FIELD) != 0) {
+            continue;
+        }
+        if (strcmp(stored, conversation->name) == 0 &&
+            is_of_other_workspace(conversation->settings.source, source)) {
+            tool_warn(search->tool,
+                      "importing %s: it continues that of the users with these names in another "
+                      "workspace; --rename-user keeps different people apart",
+                      stored);
+        } else {
+            match = strcmp(source, conversation->settings.source) == 0 ? MATCH_PROVEN : MATCH_NONE;
         }
     }
     columba_future_destroy(future);

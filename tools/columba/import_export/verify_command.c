@@ -247,41 +247,6 @@ static void late_members_drop(struct verify *verify, const struct chat_conversat
     }
 }
 
-/* Leaving after the import is no difference. But a member whom Slack lists must be able to read the
- * file's last message. Other exports only infer their members, and the operator corrects those. */
-static void former_members_compare(struct verify *verify,
-                                   const struct chat_conversation *conversation, json_t *former)
-{
-    if (strcmp(verify->log.format, "slack") != 0 || !conversation->members_are_all ||
-        conversation->message_count == 0) {
-        return;
-    }
-    const struct chat_message *last = &conversation->messages[conversation->message_count - 1];
-    const char *name;
-    const json_t *unused;
-    void *next;
-    json_object_foreach_safe(former, next, name, unused)
-    {
-        const struct columba_id after = chat_id_before(last->ts_ms);
-        const struct columba_history_read read = {.conversation = conversation->name,
-                                                  .after = &after,
-                                                  .limit = 1,
-                                                  .oldest_first = true,
-                                                  .reader = name};
-        struct columba_future *future = columba_history(verify->tool->client, &read, NULL);
-        verify->has_failed = !tool_wait(verify->tool, future, "reading %s", conversation->name);
-        if (!verify->has_failed && columba_future_history(future)->count > 0) {
-            json_object_del(former, name);
-        }
-        columba_future_destroy(future);
-        if (verify->has_failed) {
-            return;
-        }
-    }
-    verify->members_missing += members_point_out(
-        verify, conversation, former, "has left, and cannot read the file's last message");
-}
-
 static void compare_members(struct verify *verify)
 {
     struct import_members members = {0};
@@ -298,7 +263,9 @@ static void compare_members(struct verify *verify)
                 members_point_out(verify, conversation, members.newcomers, "missing");
             verify->members_extra +=
                 members_point_out(verify, conversation, members.absent, "not a member in the file");
-            former_members_compare(verify, conversation, members.former);
+            import_users_report(verify->tool, conversation->name,
+                                members.are_all ? members.former : NULL, tool_warn,
+                                "these are members in the file, but have left the conversation");
         }
     }
     import_members_clear(&members);

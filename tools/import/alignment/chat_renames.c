@@ -8,8 +8,6 @@
 
 /* Messages of one time that are searched for each stored one: keeps the work linear. */
 #define SEARCHED_MAX 1000U
-/* More shared messages than a greeting and its usual answers. */
-#define DIALOGUE_MIN 5U
 
 struct slice chat_telegram_id(const char *name)
 {
@@ -202,7 +200,7 @@ enum chat_overlap chat_overlap_of(const struct chat_log *log,
     if (2 * shared.count <= texts_within(conversation, page)) {
         return OVERLAP_SOME;
     }
-    const bool is_long = shared.has_two_senders && shared.count >= DIALOGUE_MIN;
+    const bool is_long = shared.has_two_senders && shared.count >= CHAT_DIALOGUE_MIN;
     return shared.has_answer || is_long ? OVERLAP_DIALOGUE : OVERLAP_MOST;
 }
 

@@ -27,6 +27,9 @@ struct chat_message *chat_renamed_find(const struct chat_log *log,
 /* Gives the message another sender and the id that follows. `sender` must outlive it. */
 void chat_message_rename(struct chat_message *message, const char *sender, uint32_t hash);
 
+/* More shared messages than a greeting and its usual answers. */
+#define CHAT_DIALOGUE_MIN 5U
+
 enum chat_overlap {
     OVERLAP_NONE,
     OVERLAP_SOME, /* where both have messages, most of them differ */
