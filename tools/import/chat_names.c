@@ -194,7 +194,7 @@ void chat_name_replace(struct chat_reading *reading, char *const *pairs, char *n
 {
     const size_t size = strlen(name);
     for (size_t i = 0; pairs && pairs[i]; i++) {
-        if (strncmp(pairs[i], name, size) == 0 && pairs[i][size] == '=') {
+        if (strncmp(pairs[i], name, size) == 0 && pairs[i][size] == '=' && pairs[i][size + 1]) {
             chat_name_clean(slice_of_text(pairs[i] + size + 1), name);
             json_object_set_new_nocheck(json_child(reading->log->renames, "used"), pairs[i],
                                         json_true());

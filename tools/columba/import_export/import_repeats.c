@@ -300,7 +300,11 @@ static int64_t zone_distance_ms(const struct survey *survey)
         between += unique_find(survey, survey->lines, line->hash) != NULL &&
                    line->time_ms >= echoes->first_ms && line->time_ms <= echoes->last_ms;
     }
-    const bool is_shifted = echoes->count >= ECHOES_MIN && 2 * echoes->count > between;
+    /* The lines of one minute may be a single notice that a bot repeats. */
+    const bool is_notice =
+        echoes->last_ms - echoes->first_ms < NEAR_MS && 2 * echoes->count <= survey->line_count;
+    const bool is_shifted =
+        echoes->count >= ECHOES_MIN && 2 * echoes->count > between && !is_notice;
     return is_shifted ? (best - ZONE_STEPS_MAX) * ZONE_STEP_MS : 0;
 }
 
