@@ -26,7 +26,7 @@ void import_users_report(struct tool *tool, const char *conversation, json_t *us
         COLUMBA_ASSERT(used < sizeof(names));
         left--;
         if (used >= NAMES_BYTES || left == 0) {
-            say(tool, "%s: %s: %s", conversation, what, names);
+            say(tool, "importing %s: %s: %s", conversation, what, names);
             used = 0;
         }
     }

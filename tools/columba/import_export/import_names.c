@@ -12,8 +12,6 @@
 #include "tools/import/alignment/chat_renames.h"
 
 #define NAME_BYTES (COLUMBA_NAME_MAX_BYTES + 1)
-/* Each costs a request. One member who has kept their name is enough to find a renamed chat. */
-#define MEMBERS_ASKED_MAX 8U
 #define TITLES_TRIED_MAX 64U
 
 struct naming {
@@ -110,55 +108,22 @@ static bool candidate_try(struct naming *naming, const char *name)
     return is_found || naming->has_failed;
 }
 
-static json_t *candidates_of(const struct naming *naming, struct slice id)
-{
-    char key[NAME_BYTES];
-    snprintf(key, sizeof(key), "%.*s", (int)id.size, (const char *)id.data);
-    return json_child(json_child(naming->log->renames, "candidates"), key);
-}
-
-/* Files the user's conversations under their chat ids, once for the whole import. */
-static void candidates_list(struct naming *naming, const char *user)
-{
-    json_t *listed = json_child(naming->log->renames, "listed");
-    struct command_names names = {0};
-    if (json_object_get(listed, user) != NULL) {
-        return;
-    }
-    json_object_set_new_nocheck(listed, user, json_true());
-    if (!command_conversations_of(naming->tool, user, true, &names)) {
-        naming->has_failed = true;
-    }
-    for (size_t i = 0; i < names.count; i++) {
-        const struct slice id = chat_telegram_id(names.names[i]);
-        if (id.size > 0 &&
-            json_object_set_new_nocheck(candidates_of(naming, id), names.names[i], json_true())) {
-            out_of_memory(naming);
-        }
-    }
-    command_names_clear(&names);
-}
-
 static bool members_conversations_try(struct naming *naming, struct slice id)
 {
-    const struct chat_conversation *conversation = naming->conversation;
+    json_t *candidates =
+        import_overlaps_candidates(naming->log, naming->tool, naming->conversation);
     const char *name;
     const json_t *unused;
-    size_t asked = 0;
-    for (size_t i = 0; i < conversation->member_count && asked < MEMBERS_ASKED_MAX; i++) {
-        if (!conversation->members[i].has_left && !naming->has_failed) {
-            candidates_list(naming, conversation->members[i].name);
-            asked++;
-        }
-    }
-    json_t *candidates = candidates_of(naming, id);
+    bool is_over = candidates == NULL;
+    naming->has_failed |= is_over;
     json_object_foreach(candidates, name, unused)
     {
-        if (naming->has_failed || candidate_try(naming, name)) {
-            return true;
+        if (!is_over && slice_equal(chat_telegram_id(name), id)) {
+            is_over = candidate_try(naming, name);
         }
     }
-    return naming->has_failed;
+    json_decref(candidates);
+    return is_over;
 }
 
 /* A channel's only sender is the channel, which is renamed along with it. */

@@ -291,19 +291,32 @@ static void candidates_try(struct search *search, struct chat_conversation *conv
     }
 }
 
-static void conversation_find(struct search *search, struct chat_conversation *conversation)
+static struct search search_of(struct chat_log *log, struct tool *tool)
 {
+    return (struct search){.log = log,
+                           .tool = tool,
+                           .uses = json_child(log->renames, "uses"),
+                           .inboxes = json_child(log->renames, "inboxes")};
+}
+
+json_t *import_overlaps_candidates(struct chat_log *log, struct tool *tool,
+                                   const struct chat_conversation *conversation)
+{
+    struct search search = search_of(log, tool);
     json_t *candidates = json_object();
     size_t asked = 0;
     for (size_t i = 0; i < conversation->member_count && asked < MEMBERS_ASKED_MAX; i++) {
         const struct chat_member *member = &conversation->members[i];
-        if (!member->has_left && !search->has_failed) {
-            memory_check(search, json_object_update(candidates, inbox_of(search, member->name)));
+        if (!member->has_left && !search.has_failed) {
+            memory_check(&search, json_object_update(candidates, inbox_of(&search, member->name)));
             asked++;
         }
     }
-    candidates_try(search, conversation, candidates);
-    json_decref(candidates);
+    if (search.has_failed) {
+        json_decref(candidates);
+        return NULL;
+    }
+    return candidates;
 }
 
 bool import_overlaps_find(struct chat_log *log, struct tool *tool)
@@ -312,10 +325,7 @@ bool import_overlaps_find(struct chat_log *log, struct tool *tool)
         (strcmp(log->format, "slack") != 0 && strcmp(log->format, "whatsapp") != 0)) {
         return true;
     }
-    struct search search = {.log = log,
-                            .tool = tool,
-                            .uses = json_child(log->renames, "uses"),
-                            .inboxes = json_child(log->renames, "inboxes")};
+    struct search search = search_of(log, tool);
     enum name_state *states = calloc(log->conversation_count + 1, sizeof(*states));
     if (states == NULL) {
         tool_say(tool, "out of memory");
@@ -332,7 +342,10 @@ bool import_overlaps_find(struct chat_log *log, struct tool *tool)
         struct chat_conversation *conversation = &log->conversations[i];
         if (states[i] != NAME_STORED &&
             (conversation->message_count > 0 || conversation->settings.source != NULL)) {
-            conversation_find(&search, conversation);
+            json_t *candidates = import_overlaps_candidates(log, tool, conversation);
+            search.has_failed = candidates == NULL;
+            candidates_try(&search, conversation, candidates);
+            json_decref(candidates);
         }
         if (states[i] == NAME_TAKEN && conversation->exported_name == NULL && !search.has_failed) {
             clash_report(&search, conversation->name);

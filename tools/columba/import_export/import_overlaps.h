@@ -17,5 +17,9 @@
 
 /* Renames the conversations of the log's current part. False: failed or in doubt (reported). */
 bool import_overlaps_find(struct chat_log *log, struct tool *tool);
+/* The stored conversations of its first members, as keys. The caller frees them. NULL: failed
+ * (reported). */
+json_t *import_overlaps_candidates(struct chat_log *log, struct tool *tool,
+                                   const struct chat_conversation *conversation);
 
 #endif

@@ -612,13 +612,12 @@ static bool namesake_check(struct tool *tool, const struct chat_log *log,
     struct columba_future *found = columba_conversation_get(tool->client, conversation->name, NULL);
     conversation->exists = columba_future_wait(found) != COLUMBA_ERROR_UNKNOWN_CONVERSATION;
     columba_future_destroy(found);
-    bool are_equal = !conversation->exists;
     struct import_members members = {0};
-    const bool is_read =
-        !conversation->exists ||
-        (import_members_read(&members, tool, log, conversation) &&
-         import_members_compare(tool, conversation, conversation->name, &are_equal));
-    are_equal |= !members.are_all;
+    const bool is_read = import_members_read(&members, tool, log, conversation);
+    const bool are_equal = !members.are_all || json_object_size(members.absent) +
+                                                       json_object_size(members.newcomers) +
+                                                       json_object_size(members.former) ==
+                                                   0;
     import_members_clear(&members);
     if (!is_read) {
         return false;

@@ -263,9 +263,11 @@ static void compare_members(struct verify *verify)
                 members_point_out(verify, conversation, members.newcomers, "missing");
             verify->members_extra +=
                 members_point_out(verify, conversation, members.absent, "not a member in the file");
-            import_users_report(verify->tool, conversation->name,
-                                members.are_all ? members.former : NULL, tool_warn,
-                                "these are members in the file, but have left the conversation");
+        }
+        if (!verify->has_failed && members.are_all && json_object_size(members.former) > 0) {
+            tool_warn(verify->tool, "%s: %zu members in the file have left, such as '%s'",
+                      conversation->name, json_object_size(members.former),
+                      json_object_iter_key(json_object_iter(members.former)));
         }
     }
     import_members_clear(&members);

@@ -8,12 +8,11 @@
 #include "tools/import/chat_columns.h"
 #include "tools/import/chat_options.h"
 #include "tools/import/alignment/chat_drift.h"
+#include "tools/import/alignment/chat_history.h"
 #include "tools/import/alignment/chat_places.h"
 #include "tools/import/alignment/chat_renames.h"
 #include "tools/import/text_repair.h"
 #include "tools/common/progress.h"
-
-#define BITS_ALL ((UINT64_C(1) << 42) - 1)
 
 struct alignment {
     struct tool *tool;
@@ -296,8 +295,8 @@ static void page_ask(struct walk *walk, const struct columba_id *read_to)
 {
     struct flight *flight = walk->alignment->flight;
     uint64_t ts_ms = time_at(walk, walk->next);
-    struct columba_id after = columba_message_id_make(ts_ms > 0 ? ts_ms - 1 : 0, BITS_ALL, "-");
-    struct columba_id before =
+    const struct columba_id after = chat_id_before(ts_ms);
+    const struct columba_id before =
         columba_message_id_make(time_at(walk, walk->conversation->message_count - 1) + 1, 0, "-");
     struct columba_history_read read = {.conversation = walk->conversation->name,
                                         .after = ts_ms > 0 ? &after : NULL,
