@@ -1,41 +1,19 @@
 #include "tools/columba/import_export/import_access.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/assert.h"
+#include "tools/columba/import_export/import_misreads.h"
 #include "tools/import/alignment/chat_history.h"
+#include "tools/import/alignment/chat_renames.h"
 #include "tools/import/chat_options.h"
 #include "tools/import/text_repair.h"
 
-/* Of the names in one message, which must leave space for its advice. */
-#define NAMES_BYTES 400U
-
-/* Names every one of them, in as many messages as that takes. */
-static void users_report(const struct import_access *access, const char *conversation,
-                         json_t *users, void (*say)(struct tool *tool, const char *format, ...),
-                         const char *what)
-{
-    char names[NAMES_BYTES + COLUMBA_NAME_MAX_BYTES + sizeof(", ''")];
-    size_t used = 0;
-    size_t left = json_object_size(users);
-    const char *name;
-    const json_t *unused;
-    json_object_foreach(users, name, unused)
-    {
-        used += (size_t)snprintf(names + used, sizeof(names) - used, "%s'%s'", used > 0 ? ", " : "",
-                                 name);
-        COLUMBA_ASSERT(used < sizeof(names));
-        left--;
-        if (used >= NAMES_BYTES || left == 0) {
-            say(access->tool, "importing %s: %s: %s", conversation, what, names);
-            used = 0;
-        }
-    }
-}
-
 struct search {
+    const struct chat_log *log;
     const struct chat_conversation *conversation;
     bool is_found;
 };
@@ -43,8 +21,9 @@ struct search {
 static bool unexported_seek(void *user, const struct columba_message *stored)
 {
     struct search *search = user;
-    search->is_found =
-        !stored->is_deleted && chat_message_find(search->conversation, &stored->id) == NULL;
+    search->is_found = !stored->is_deleted &&
+                       chat_message_find(search->conversation, &stored->id) == NULL &&
+                       !import_misreads_is_event(search->log, search->conversation, stored);
     return !search->is_found;
 }
 
@@ -52,7 +31,7 @@ static bool unexported_find(struct import_access *access,
                             const struct chat_conversation *conversation)
 {
     const struct chat_period period = {conversation->from_ms, conversation->until_ms};
-    struct search search = {.conversation = conversation};
+    struct search search = {.log = access->log, .conversation = conversation};
     const bool is_read =
         chat_history_visit(access->tool, conversation->name, period, unexported_seek, &search);
     access->has_unexported = search.is_found;
@@ -94,12 +73,12 @@ static void question_ask(struct import_access *access, const char *conversation)
         return;
     }
     if (access->adds_messages) {
-        users_report(access, conversation, members->absent, tool_say,
-                     "these would read new messages, but are not members in the export");
+        import_users_report(access->tool, conversation, members->absent, tool_say,
+                            "these would read new messages, but are not members in the export");
     }
     if (access->has_unexported) {
-        users_report(access, conversation, members->newcomers, tool_say,
-                     "these would join, and read stored messages that the export lacks");
+        import_users_report(access->tool, conversation, members->newcomers, tool_say,
+                            "these would join, and read stored messages that the export lacks");
     }
     tool_say(access->tool,
              "importing %s: say who its members are, with --readers export, stored or both%s",
@@ -110,16 +89,18 @@ static void conversation_judge(struct import_access *access, const char *convers
 {
     const struct import_members *members = &access->members;
     if (members->are_all) {
-        users_report(access, conversation, members->former, tool_warn,
-                     "these are members in the export, but have left the stored conversation and "
-                     "stay out until you run 'columba members add'");
+        import_users_report(
+            access->tool, conversation, members->former, tool_warn,
+            "these are members in the export, but have left the stored conversation and "
+            "stay out until you run 'columba members add'");
     }
     if (access->choice == IMPORT_READERS_STORED) {
-        users_report(access, conversation, members->newcomers, tool_warn,
-                     "--readers stored does not add");
+        import_users_report(access->tool, conversation, members->newcomers, tool_warn,
+                            "--readers stored does not add");
     }
     if (access->choice == IMPORT_READERS_EXPORT) {
-        users_report(access, conversation, members->absent, tool_warn, "--readers export removes");
+        import_users_report(access->tool, conversation, members->absent, tool_warn,
+                            "--readers export removes");
         return;
     }
     exclusions_check(access, conversation);
@@ -131,8 +112,8 @@ static void conversation_judge(struct import_access *access, const char *convers
         question_ask(access, conversation);
         return;
     }
-    users_report(access, conversation, members->absent, tool_warn,
-                 "these stay members, although they are not in the export (see --readers)");
+    import_users_report(access->tool, conversation, members->absent, tool_warn,
+                        "these stay members, although they are not in the export (see --readers)");
 }
 
 bool import_access_check(struct import_access *access, struct chat_conversation *conversation)
@@ -158,8 +139,20 @@ bool import_access_check(struct import_access *access, struct chat_conversation 
         !unexported_find(access, conversation)) {
         return false;
     }
-    if (conversation->until_ms == 0) {
-        conversation_judge(access, conversation->name);
+    if (conversation->until_ms > 0) {
+        return true;
+    }
+    json_t *leavers = import_misreads_leavers(access->log, conversation->name);
+    const char *name;
+    const json_t *unused;
+    json_object_foreach(leavers, name, unused)
+    {
+        json_object_del(access->members.absent, name);
+    }
+    conversation_judge(access, conversation->name);
+    if (leavers != NULL && json_object_update(access->members.former, leavers) != 0) {
+        tool_say(access->tool, "out of memory");
+        return false;
     }
     return true;
 }
@@ -171,54 +164,80 @@ static uint32_t files_of(const json_t *entry)
     return (uint32_t)json_integer_value(entry);
 }
 
-static bool files_note(struct import_access *access, const struct chat_conversation *conversation)
+/* `senders`: the files in which each writes. `sets`: for each set of files, how many messages of
+ * each sender are in exactly those. */
+static bool files_note(json_t *senders, json_t *sets, const struct chat_conversation *conversation)
 {
-    json_t *senders = json_child(access->log->renames, "files of senders");
-    json_t *sets = json_child(access->log->renames, "files of messages");
     int failure = 0;
     for (size_t i = 0; i < conversation->message_count; i++) {
         const struct chat_message *message = &conversation->messages[i];
         const uint32_t files = chat_message_logs(message);
         const uint32_t all = files | files_of(json_object_get(senders, message->sender));
+        char key[sizeof("4294967295")];
+        snprintf(key, sizeof(key), "%" PRIu32, files);
+        json_t *counts = json_child(sets, key);
+        const json_int_t count = json_integer_value(json_object_get(counts, message->sender));
         failure |= json_object_set_new_nocheck(senders, message->sender, json_integer(all));
-        failure |= json_object_setn_new_nocheck(sets, (const char *)&files, sizeof(files),
-                                                json_integer(files));
+        failure |= json_object_set_new_nocheck(counts, message->sender, json_integer(count + 1));
     }
     return failure == 0;
 }
 
-/* Whether some message is in none of the files in which this member has written. */
-static bool reads_other_file(const struct chat_log *log, const struct chat_member *member)
+static bool is_dialogue(json_t *counts)
 {
-    const json_t *senders = json_object_get(log->renames, "files of senders");
-    const uint32_t own = files_of(json_object_get(senders, member->name));
-    json_t *sets = json_object_get(log->renames, "files of messages");
+    json_int_t sum = 0;
     const char *unused;
-    const json_t *files;
-    json_object_foreach(sets, unused, files)
+    const json_t *count;
+    json_object_foreach(counts, unused, count)
     {
-        if (own != 0 && (files_of(files) & own) == 0) {
-            return true;
+        sum += json_integer_value(count);
+    }
+    return json_object_size(counts) > 1 && sum >= CHAT_DIALOGUE_MIN;
+}
+
+/* Whether some message is in none of the `own` files. Files that share a dialogue count as one. */
+static bool reads_other_file(json_t *sets, uint32_t own)
+{
+    bool has_other = false;
+    for (uint32_t before = 0; before != own;) {
+        const char *key;
+        json_t *counts;
+        before = own;
+        has_other = false;
+        json_object_foreach(sets, key, counts)
+        {
+            const uint32_t files = (uint32_t)strtoul(key, NULL, 10);
+            has_other |= (files & own) == 0;
+            own |= (files & own) != 0 && (files & ~own) != 0 && is_dialogue(counts) ? files : 0;
         }
     }
-    return false;
+    return has_other;
 }
 
 bool import_access_check_files(struct import_access *access,
                                const struct chat_conversation *conversation)
 {
     const struct chat_log *log = access->log;
+    const json_t *chats =
+        json_object_get(json_object_get(log->renames, "chats"), conversation->name);
     COLUMBA_ASSERT(!log->is_rewound);
     if (!log->has_several_files || !log->is_named_by_option ||
         access->choice == IMPORT_READERS_BOTH ||
-        (strcmp(log->format, "whatsapp") != 0 && strcmp(log->format, "telegram") != 0)) {
+        (strcmp(log->format, "whatsapp") != 0 && json_object_size(chats) <= 1)) {
         return true;
     }
+    json_t *senders = json_child(log->renames, "files of senders");
+    json_t *sets = json_child(log->renames, "files of messages");
+    if (conversation->from_ms == 0) {
+        json_object_clear(senders);
+        json_object_clear(sets);
+    }
     json_t *users = json_object();
-    bool has_memory = files_note(access, conversation);
+    bool has_memory = files_note(senders, sets, conversation);
     for (size_t i = 0; conversation->until_ms == 0 && i < conversation->member_count; i++) {
         const struct chat_member *member = &conversation->members[i];
-        if (!member->has_left && reads_other_file(log, member)) {
+        if (!member->has_left &&
+            reads_other_file(sets, files_of(json_object_get(senders, member->name)))) {
             has_memory &= json_object_set_new_nocheck(users, member->name, json_true()) == 0;
         }
     }
@@ -226,8 +245,8 @@ bool import_access_check_files(struct import_access *access,
         tool_say(access->tool, "out of memory");
     } else if (json_object_size(users) > 0) {
         access->questions++;
-        users_report(access, conversation->name, users, tool_say,
-                     "these would read messages from files in which they do not occur");
+        import_users_report(access->tool, conversation->name, users, tool_say,
+                            "these would read messages from files in which they do not occur");
         tool_say(access->tool,
                  "importing %s: import each file alone with a --conversation of its own, or pass "
                  "--readers both if all files are of one chat",
@@ -262,22 +281,6 @@ bool import_access_revoke(struct import_access *access, struct chat_conversation
     if (access->choice != IMPORT_READERS_EXPORT) {
         return true;
     }
-    if (!import_members_read(&access->members, access->tool, access->log, conversation)) {
-        return false;
-    }
-    const char *name;
-    const json_t *unused;
-    json_object_foreach(access->members.absent, name, unused)
-    {
-        const struct columba_members_change change = {
-            .conversation = conversation->name, .members = &name, .member_count = 1};
-        struct columba_future *future = columba_members_remove(access->tool->client, &change, NULL);
-        const bool is_removed =
-            tool_wait(access->tool, future, "removing %s from %s", name, conversation->name);
-        columba_future_destroy(future);
-        if (!is_removed) {
-            return false;
-        }
-    }
-    return true;
+    return import_members_read(&access->members, access->tool, access->log, conversation) &&
+           import_members_remove(access->tool, conversation->name, access->members.absent);
 }

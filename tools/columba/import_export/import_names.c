@@ -12,8 +12,6 @@
 #include "tools/import/alignment/chat_renames.h"
 
 #define NAME_BYTES (COLUMBA_NAME_MAX_BYTES + 1)
-/* Each costs a request. One member who has kept their name is enough to find a renamed chat. */
-#define MEMBERS_ASKED_MAX 8U
 #define TITLES_TRIED_MAX 64U
 
 struct naming {
@@ -31,24 +29,11 @@ static void out_of_memory(struct naming *naming)
     naming->has_failed = true;
 }
 
-/* Takes the future over. NULL: there is no such conversation, or it has failed. */
-static struct columba_future *answer_wait(struct naming *naming, struct columba_future *future,
-                                          const char *name)
-{
-    if (future == NULL || columba_future_wait(future) != COLUMBA_ERROR_UNKNOWN_CONVERSATION) {
-        if (tool_wait(naming->tool, future, "looking for %s", name)) {
-            return future;
-        }
-        naming->has_failed = true;
-    }
-    columba_future_destroy(future);
-    return NULL;
-}
-
 static bool conversation_exists(struct naming *naming, const char *name)
 {
     struct columba_future *future =
-        answer_wait(naming, columba_conversation_get(naming->tool->client, name, NULL), name);
+        chat_answer_wait(naming->tool, columba_conversation_get(naming->tool->client, name, NULL),
+                         name, &naming->has_failed);
     const bool exists = future != NULL;
     columba_future_destroy(future);
     return exists;
@@ -106,15 +91,14 @@ static bool page_has_message(const struct naming *naming, const struct columba_h
  * stored conversation is this chat. Returns whether the search is over. */
 static bool candidate_try(struct naming *naming, const char *name)
 {
-    const uint64_t first_ms = naming->conversation->messages[0].ts_ms;
-    const struct columba_id after =
-        columba_message_id_make(first_ms > 0 ? first_ms - 1 : 0, 0, "-");
+    const struct columba_id after = chat_id_before(naming->conversation->messages[0].ts_ms);
     const struct columba_history_read read = {.conversation = name,
                                               .after = &after,
                                               .limit = COLUMBA_PAGE_MAX_ROWS,
                                               .oldest_first = true};
     struct columba_future *future =
-        answer_wait(naming, columba_history(naming->tool->client, &read, NULL), name);
+        chat_answer_wait(naming->tool, columba_history(naming->tool->client, &read, NULL), name,
+                         &naming->has_failed);
     const bool is_found =
         future != NULL && page_has_message(naming, columba_future_history(future));
     columba_future_destroy(future);
@@ -124,55 +108,22 @@ static bool candidate_try(struct naming *naming, const char *name)
     return is_found || naming->has_failed;
 }
 
-static json_t *candidates_of(const struct naming *naming, struct slice id)
-{
-    char key[NAME_BYTES];
-    snprintf(key, sizeof(key), "%.*s", (int)id.size, (const char *)id.data);
-    return json_child(json_child(naming->log->renames, "candidates"), key);
-}
-
-/* Files the user's conversations under their chat ids, once for the whole import. */
-static void candidates_list(struct naming *naming, const char *user)
-{
-    json_t *listed = json_child(naming->log->renames, "listed");
-    struct command_names names = {0};
-    if (json_object_get(listed, user) != NULL) {
-        return;
-    }
-    json_object_set_new_nocheck(listed, user, json_true());
-    if (!command_conversations_of(naming->tool, user, true, &names)) {
-        naming->has_failed = true;
-    }
-    for (size_t i = 0; i < names.count; i++) {
-        const struct slice id = chat_telegram_id(names.names[i]);
-        if (id.size > 0 &&
-            json_object_set_new_nocheck(candidates_of(naming, id), names.names[i], json_true())) {
-            out_of_memory(naming);
-        }
-    }
-    command_names_clear(&names);
-}
-
 static bool members_conversations_try(struct naming *naming, struct slice id)
 {
-    const struct chat_conversation *conversation = naming->conversation;
+    json_t *candidates =
+        import_overlaps_candidates(naming->log, naming->tool, naming->conversation);
     const char *name;
     const json_t *unused;
-    size_t asked = 0;
-    for (size_t i = 0; i < conversation->member_count && asked < MEMBERS_ASKED_MAX; i++) {
-        if (!conversation->members[i].has_left && !naming->has_failed) {
-            candidates_list(naming, conversation->members[i].name);
-            asked++;
-        }
-    }
-    json_t *candidates = candidates_of(naming, id);
+    bool is_over = candidates == NULL;
+    naming->has_failed |= is_over;
     json_object_foreach(candidates, name, unused)
     {
-        if (naming->has_failed || candidate_try(naming, name)) {
-            return true;
+        if (!is_over && slice_equal(chat_telegram_id(name), id)) {
+            is_over = candidate_try(naming, name);
         }
     }
-    return naming->has_failed;
+    json_decref(candidates);
+    return is_over;
 }
 
 /* A channel's only sender is the channel, which is renamed along with it. */
@@ -216,54 +167,10 @@ static void telegram_conversation_find(struct naming *naming)
     }
 }
 
-/* ---- IRC ---- */
-
-struct line_search {
-    const struct chat_conversation *conversation;
-    bool is_found;
-};
-
-static bool line_seek(void *user, const struct columba_message *stored)
-{
-    struct line_search *search = user;
-    search->is_found = chat_message_find(search->conversation, &stored->id) != NULL;
-    return !search->is_found;
-}
-
-/* 0.5.0 spreads an archive over conversations such as "2023" and "kiln.1". The channel can continue
- * in none of them, and must not be stored a second time unasked. */
-static void irc_former_names_check(struct naming *naming)
-{
-    const struct chat_conversation *conversation = naming->conversation;
-    json_t *names =
-        json_object_get(json_object_get(naming->log->renames, "former"), conversation->name);
-    const char *former;
-    const json_t *unused;
-    json_object_foreach(names, former, unused)
-    {
-        struct line_search search = {.conversation = conversation};
-        if (conversation->message_count == 0 || naming->has_failed) {
-            return;
-        }
-        const struct chat_period period = chat_period_of(conversation, 0);
-        naming->has_failed = !chat_history_visit(naming->tool, former, period, line_seek, &search);
-        if (search.is_found) {
-            tool_say(naming->tool,
-                     "importing %s: an earlier import stored some of its messages in '%s'; import "
-                     "those files alone with --conversation '%s' to continue there, or all with "
-                     "--conversation '%s' to store them again under that name",
-                     conversation->name, former, former, conversation->name);
-            naming->has_failed = true;
-        }
-    }
-}
-
 static void conversation_find(struct naming *naming)
 {
     struct chat_conversation *conversation = naming->conversation;
-    if (strcmp(naming->log->format, "irc") == 0 && !naming->log->is_rewound) {
-        irc_former_names_check(naming);
-    } else if (conversation->from_ms > 0 || naming->log->is_rewound) { /* it has been decided */
+    if (conversation->from_ms > 0 || naming->log->is_rewound) { /* it has been decided */
         const char *name = json_string_value(json_object_get(
             json_object_get(naming->log->renames, "conversations"), conversation->name));
         conversation->exported_name = name != NULL ? conversation->name : NULL;

@@ -1,5 +1,6 @@
 #include "tools/columba/import_export/import_overlaps.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -66,12 +67,10 @@ static bool overlap_read(struct search *search, const struct chat_conversation *
     const struct columba_id after = chat_id_before(first_ms > drift_ms ? first_ms - drift_ms : 0);
     const struct columba_history_read read = {
         .conversation = stored, .after = &after, .limit = COMPARED_MAX, .oldest_first = true};
-    struct columba_future *future = columba_history(search->tool->client, &read, NULL);
-    bool is_read = false;
-    if (future == NULL || columba_future_wait(future) != COLUMBA_ERROR_UNKNOWN_CONVERSATION) {
-        is_read = tool_wait(search->tool, future, "looking for %s", stored);
-        search->has_failed |= !is_read;
-    }
+    struct columba_future *future =
+        chat_answer_wait(search->tool, columba_history(search->tool->client, &read, NULL), stored,
+                         &search->has_failed);
+    const bool is_read = future != NULL;
     if (is_read) {
         *out_overlap = chat_overlap_of(search->log, conversation, columba_future_history(future));
     }
@@ -81,6 +80,19 @@ static bool overlap_read(struct search *search, const struct chat_conversation *
 
 enum match { MATCH_NONE, MATCH_UNLIKELY, MATCH_DOUBTFUL, MATCH_PROVEN };
 
+/* A name that has passed to another user leaves one id of a direct conversation as it was. The
+ * ids of two workspaces have nothing in common, and say nothing about the people. */
+static bool is_of_other_workspace(const char *source, const char *stored)
+{
+    char ids[4][64 + 1];
+    if (sscanf(source, "slack:%64[^,],%64s", ids[0], ids[1]) != 2 ||
+        sscanf(stored, "slack:%64[^,],%64s", ids[2], ids[3]) != 2) {
+        return false;
+    }
+    return strcmp(ids[0], ids[2]) != 0 && strcmp(ids[0], ids[3]) != 0 &&
+           strcmp(ids[1], ids[2]) != 0 && strcmp(ids[1], ids[3]) != 0;
+}
+
 /* In doubt unless both have an id. */
 static enum match source_compare(struct search *search,
                                  const struct chat_conversation *conversation, const char *stored)
@@ -89,15 +101,24 @@ static enum match source_compare(struct search *search,
     if (conversation->settings.source == NULL) {
         return match;
     }
-    struct columba_future *future = columba_conversation_get(search->tool->client, stored, NULL);
-    if (future == NULL || columba_future_wait(future) != COLUMBA_ERROR_UNKNOWN_CONVERSATION) {
-        search->has_failed |= !tool_wait(search->tool, future, "looking for %s", stored);
-    }
-    const struct columba_conversation *found = columba_future_conversation(future);
+    struct columba_future *future =
+        chat_answer_wait(search->tool, columba_conversation_get(search->tool->client, stored, NULL),
+                         stored, &search->has_failed);
+    const struct columba_conversation *found =
+        future != NULL ? columba_future_conversation(future) : NULL;
     for (size_t i = 0; found != NULL && found->fields[i].name != NULL; i++) {
-        if (strcmp(found->fields[i].name, IMPORT_SOURCE_FIELD) == 0) {
-            const bool is_same = strcmp(found->fields[i].value, conversation->settings.source) == 0;
-            match = is_same ? MATCH_PROVEN : MATCH_NONE;
+        const char *source = found->fields[i].value;
+        if (strcmp(found->fields[i].name, IMPORT_SOURCE_FIELD) != 0) {
+            continue;
+        }
+        if (strcmp(stored, conversation->name) == 0 &&
+            is_of_other_workspace(conversation->settings.source, source)) {
+            tool_warn(search->tool,
+                      "importing %s: it continues that of the users with these names in another "
+                      "workspace; --rename-user keeps different people apart",
+                      stored);
+        } else {
+            match = strcmp(source, conversation->settings.source) == 0 ? MATCH_PROVEN : MATCH_NONE;
         }
     }
     columba_future_destroy(future);
@@ -260,29 +281,42 @@ static void candidates_try(struct search *search, struct chat_conversation *conv
                  conversation->name, doubtful);
         search->has_failed = true;
     } else if (doubtful != NULL && !search->has_failed) {
-        tool_say(search->tool,
-                 "importing %s: '%s' has some of its messages, and may be the same chat; import it "
-                 "alone, "
-                 "with --conversation '%s' to merge the two, or with --conversation '%s' to keep "
-                 "them apart",
-                 conversation->name, doubtful, doubtful, conversation->name);
+        tool_say(
+            search->tool,
+            "importing %s: '%s' has some of its messages, and may be the same chat; import it "
+            "alone, with --conversation '%s' to merge the two, or with --conversation '%s' to keep "
+            "them apart",
+            conversation->name, doubtful, doubtful, conversation->name);
         search->has_failed = true;
     }
 }
 
-static void conversation_find(struct search *search, struct chat_conversation *conversation)
+static struct search search_of(struct chat_log *log, struct tool *tool)
 {
+    return (struct search){.log = log,
+                           .tool = tool,
+                           .uses = json_child(log->renames, "uses"),
+                           .inboxes = json_child(log->renames, "inboxes")};
+}
+
+json_t *import_overlaps_candidates(struct chat_log *log, struct tool *tool,
+                                   const struct chat_conversation *conversation)
+{
+    struct search search = search_of(log, tool);
     json_t *candidates = json_object();
     size_t asked = 0;
     for (size_t i = 0; i < conversation->member_count && asked < MEMBERS_ASKED_MAX; i++) {
         const struct chat_member *member = &conversation->members[i];
-        if (!member->has_left && !search->has_failed) {
-            memory_check(search, json_object_update(candidates, inbox_of(search, member->name)));
+        if (!member->has_left && !search.has_failed) {
+            memory_check(&search, json_object_update(candidates, inbox_of(&search, member->name)));
             asked++;
         }
     }
-    candidates_try(search, conversation, candidates);
-    json_decref(candidates);
+    if (search.has_failed) {
+        json_decref(candidates);
+        return NULL;
+    }
+    return candidates;
 }
 
 bool import_overlaps_find(struct chat_log *log, struct tool *tool)
@@ -291,10 +325,7 @@ bool import_overlaps_find(struct chat_log *log, struct tool *tool)
         (strcmp(log->format, "slack") != 0 && strcmp(log->format, "whatsapp") != 0)) {
         return true;
     }
-    struct search search = {.log = log,
-                            .tool = tool,
-                            .uses = json_child(log->renames, "uses"),
-                            .inboxes = json_child(log->renames, "inboxes")};
+    struct search search = search_of(log, tool);
     enum name_state *states = calloc(log->conversation_count + 1, sizeof(*states));
     if (states == NULL) {
         tool_say(tool, "out of memory");
@@ -311,7 +342,10 @@ bool import_overlaps_find(struct chat_log *log, struct tool *tool)
         struct chat_conversation *conversation = &log->conversations[i];
         if (states[i] != NAME_STORED &&
             (conversation->message_count > 0 || conversation->settings.source != NULL)) {
-            conversation_find(&search, conversation);
+            json_t *candidates = import_overlaps_candidates(log, tool, conversation);
+            search.has_failed = candidates == NULL;
+            candidates_try(&search, conversation, candidates);
+            json_decref(candidates);
         }
         if (states[i] == NAME_TAKEN && conversation->exported_name == NULL && !search.has_failed) {
             clash_report(&search, conversation->name);

@@ -3,16 +3,16 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <xxhash.h>
 
 #include "tools/import/chat_columns.h"
 #include "tools/import/chat_options.h"
 #include "tools/import/alignment/chat_drift.h"
+#include "tools/import/alignment/chat_history.h"
 #include "tools/import/alignment/chat_places.h"
 #include "tools/import/alignment/chat_renames.h"
 #include "tools/import/text_repair.h"
 #include "tools/common/progress.h"
-
-#define BITS_ALL ((UINT64_C(1) << 42) - 1)
 
 struct alignment {
     struct tool *tool;
@@ -198,6 +198,10 @@ static void sameness_note(const struct walk *walk, const struct columba_message 
     message->is_stored = chat_message_difference(&expected, stored) == NULL &&
                          (stored->edit_number > 0 || stored->type == COLUMBA_TYPE_SECURE ||
                           stored->is_encrypted == (walk->alignment->tool->key_file != NULL));
+    message->has_misread_text =
+        message->is_stored && message->has_foreign_id && message->other_text_hash != 0 &&
+        stored->edit_number == 0 &&
+        XXH3_64bits(stored->body, stored->body_bytes) == message->other_text_hash;
     if (!message->is_stored || message->file == 0 || stored->edit_number > 0) {
         return;
     }
@@ -291,8 +295,8 @@ static void page_ask(struct walk *walk, const struct columba_id *read_to)
 {
     struct flight *flight = walk->alignment->flight;
     uint64_t ts_ms = time_at(walk, walk->next);
-    struct columba_id after = columba_message_id_make(ts_ms > 0 ? ts_ms - 1 : 0, BITS_ALL, "-");
-    struct columba_id before =
+    const struct columba_id after = chat_id_before(ts_ms);
+    const struct columba_id before =
         columba_message_id_make(time_at(walk, walk->conversation->message_count - 1) + 1, 0, "-");
     struct columba_history_read read = {.conversation = walk->conversation->name,
                                         .after = ts_ms > 0 ? &after : NULL,
