@@ -21,6 +21,22 @@ _Static_assert(COLUMBA_ROW_VALUE_MAX_BYTES == WIDE_VALUE_MAX_BYTES, "… values,
 _Static_assert(COLUMBA_ROW_ELEMENT_MAX_BYTES == WIDE_ELEMENT_MAX_BYTES, "… elements");
 _Static_assert(COLUMBA_ROW_MAX_BYTES == WIDE_ROW_MAX_BYTES, "… and rows");
 
+/* Programs that were compiled without the field pass empty arrays for none. */
+#define ALLOWS_EMPTY(given, own)                                                                   \
+    ((own).allows_empty || (given)->size <= offsetof(__typeof__(own), allows_empty))
+
+/* False: refused. */
+static bool length_check(struct columba_future *future, const char *field, const void *pointer,
+                         size_t length, bool allows_empty)
+{
+    if (pointer != NULL && length == 0 && !allows_empty) {
+        future_refuse(future, ERR_INVALID, "`%s` has a length of 0: give its length, or NULL",
+                      field);
+        return false;
+    }
+    return true;
+}
+
 /* ---- where ---- */
 
 /* False: refused. */
@@ -222,9 +238,18 @@ static void write_timed(struct columba_future *future)
 }
 
 /* Into future->state. False: refused. */
-static bool write_take(struct columba_future *future, const struct columba_row_write *write,
+static bool write_take(struct columba_future *future, const struct columba_row_write *given,
                        bool is_removal)
 {
+    struct columba_row_write own;
+    if (!call_arguments(future, given, &own, sizeof(own))) {
+        return false;
+    }
+    const struct columba_row_write *write = &own;
+    if (is_removal &&
+        !length_check(future, "columns", own.columns, own.column_count, ALLOWS_EMPTY(given, own))) {
+        return false;
+    }
     struct message *message = arena_allocate_zero(&future->arena, sizeof(*message));
     if (message == NULL) {
         future_refuse(future, ERR_NO_MEMORY, "%s", error_text(ERR_NO_MEMORY));
@@ -269,9 +294,7 @@ static struct columba_future *row_write(struct columba_client *client,
                                         const struct columba_call *call)
 {
     struct columba_future *future = call_begin(client, call, call_done_plain);
-    struct columba_row_write own;
-    if (call_is_begun(future) && call_arguments(future, write, &own, sizeof(own)) &&
-        write_take(future, &own, is_removal)) {
+    if (call_is_begun(future) && write_take(future, write, is_removal)) {
         call_when_timed(future, write_timed);
     }
     return call_end(future);
@@ -486,6 +509,11 @@ struct columba_future *columba_row_delete_range(struct columba_client *client,
         future_refuse(future, ERR_INVALID, "a bound is NULL, but has a length");
         return call_end(future);
     }
+    /* The empty key precedes all others: it may stand for the start, but never for the end. */
+    if (!length_check(future, "from", range.from, range.from_bytes, ALLOWS_EMPTY(given, range)) ||
+        !length_check(future, "to", range.to, range.to_bytes, false)) {
+        return call_end(future);
+    }
     struct message *message =
         read_begin(future, range.table, slice_of(range.partition, range.partition_bytes));
     if (message != NULL &&
@@ -535,7 +563,8 @@ struct columba_future *columba_row_scan(struct columba_client *client,
 {
     struct columba_future *future = call_begin(client, call, page_told);
     struct columba_row_range range;
-    if (!call_is_begun(future) || !call_arguments(future, given, &range, sizeof(range))) {
+    if (!call_is_begun(future) || !call_arguments(future, given, &range, sizeof(range)) ||
+        !length_check(future, "to", range.to, range.to_bytes, ALLOWS_EMPTY(given, range))) {
         return call_end(future);
     }
     struct message *message =
@@ -566,6 +595,12 @@ static bool condition_take(struct columba_future *future,
         future_refuse(future, ERR_INVALID, "the condition has an invalid presence value");
         return false;
     }
+    if (!length_check(future, "has", condition->has, condition->has_count,
+                      condition->allows_empty) ||
+        !length_check(future, "lacks", condition->lacks, condition->lacks_count,
+                      condition->allows_empty)) {
+        return false;
+    }
     *message = (struct message){.type = MESSAGE_WIDE_CHANGE,
                                 .wide_change = {.partition = write.partition,
                                                 .key = write.key,
@@ -579,16 +614,18 @@ static bool condition_take(struct columba_future *future,
 }
 
 static struct columba_future *row_change(struct columba_client *client,
-                                         const struct columba_row_write *given_write,
+                                         const struct columba_row_write *write,
                                          const struct columba_row_condition *given_condition,
                                          bool is_removal, const struct columba_call *call)
 {
     struct columba_future *future = call_begin(client, call, page_told);
-    struct columba_row_write write;
     struct columba_row_condition condition;
-    if (call_is_begun(future) && call_arguments(future, given_write, &write, sizeof(write)) &&
-        call_arguments(future, given_condition, &condition, sizeof(condition)) &&
-        write_take(future, &write, is_removal) && condition_take(future, &condition)) {
+    if (!call_is_begun(future) ||
+        !call_arguments(future, given_condition, &condition, sizeof(condition))) {
+        return call_end(future);
+    }
+    condition.allows_empty = ALLOWS_EMPTY(given_condition, condition);
+    if (write_take(future, write, is_removal) && condition_take(future, &condition)) {
         row_submit(future);
     }
     return call_end(future);

@@ -98,7 +98,8 @@ def selected(columns: Selection) -> list[Column]:
 def c_write(table: str, partition: Data, row: Data, columns: Columns, **fields: object) -> CData:
     array, count = c_columns(columns)
     return struct("row_write", table=table, partition=c_bytes(partition, "a partition key"),
-                  row=c_bytes(row, "a row key"), columns=array, column_count=count, **fields)
+                  row=c_bytes(row, "a row key"), columns=array, column_count=count,
+                  allows_empty=True, **fields)
 
 
 def to_delete(columns: Selection | None) -> list[Column]:
@@ -113,14 +114,14 @@ def c_condition(exists: bool | None, has: Columns, lacks: Selection) -> CData:
     lacked, lacks_count = c_columns(selected(lacks))
     presence = "either" if exists is None else "present" if exists else "absent"
     return struct("row_condition", presence=c_enum("ROW", presence), has=had, has_count=has_count,
-                  lacks=lacked, lacks_count=lacks_count)
+                  lacks=lacked, lacks_count=lacks_count, allows_empty=True)
 
 
 def c_range(table: str, partition: Data, start: Data | None, end: Data | None,
             **fields: object) -> CData:
     return struct("row_range", table=table, partition=c_bytes(partition, "a partition key"),
                   from_=None if start is None else c_bytes(start, "start"),
-                  to=None if end is None else c_bytes(end, "end"), **fields)
+                  to=None if end is None else c_bytes(end, "end"), allows_empty=True, **fields)
 
 
 def to_column(c: CData) -> StoredColumn:

@@ -318,6 +318,79 @@ static void a_range_is_removed_page_by_page_with_one_stamp(void **state)
     assert_int_equal(cleared.stamp, stamp);
 }
 
+static void a_bound_without_its_length_removes_nothing(void **state)
+{
+    (void)state;
+    const struct columba_row_range all = {sizeof(all), "t", "p", .partition_bytes = 1};
+    begin(FAKE_WELL, NULL);
+    answer_with(MESSAGE_WIDE_CLEAR, (struct message){.type = MESSAGE_WIDE_PAGE});
+    struct columba_row_range range = all;
+    range.from = "b";
+    ends(columba_row_delete_range(client, &range, NULL), COLUMBA_ERROR_INVALID, "`from`");
+    range.allows_empty = true;
+    assert_int_equal(finish(columba_row_delete_range(client, &range, NULL)), COLUMBA_ERROR_OK);
+    range.to = "c";
+    ends(columba_row_delete_range(client, &range, NULL), COLUMBA_ERROR_INVALID, "`to`");
+    range.size = 0;
+    ends(columba_row_delete_range(client, &range, NULL), COLUMBA_ERROR_INVALID, "`to`");
+
+    answer_with(MESSAGE_WIDE_READ, (struct message){.type = MESSAGE_WIDE_PAGE});
+    range = all;
+    range.from = "";
+    assert_int_equal(scan(&range), COLUMBA_ERROR_OK);
+    range.to = "c";
+    assert_int_equal(scan(&range), COLUMBA_ERROR_INVALID);
+    range.allows_empty = true;
+    assert_int_equal(scan(&range), COLUMBA_ERROR_OK);
+    end();
+}
+
+static void columns_without_their_count_are_not_taken_for_none(void **state)
+{
+    (void)state;
+    const struct columba_row_write put = a_write();
+    struct columba_row_write removal = put;
+    removal.size = sizeof(removal);
+    removal.column_count = 0;
+    struct columba_row_condition has = {.size = sizeof(has), .has = &column};
+    struct columba_row_condition lacks = {
+        .size = sizeof(lacks), .presence = COLUMBA_ROW_PRESENT, .lacks = &column};
+    const struct columba_row_condition present = {.presence = COLUMBA_ROW_PRESENT};
+    begin(FAKE_WELL, NULL);
+    answer_with(MESSAGE_WIDE_CHANGE, (struct message){.type = MESSAGE_WIDE_PAGE});
+    ends(columba_row_delete(client, &removal, NULL), COLUMBA_ERROR_INVALID, "`columns`");
+    ends(columba_row_delete_if(client, &removal, &present, NULL), COLUMBA_ERROR_INVALID,
+         "`columns`");
+    ends(columba_row_put_if(client, &put, &has, NULL), COLUMBA_ERROR_INVALID, "`has`");
+    ends(columba_row_put_if(client, &put, &lacks, NULL), COLUMBA_ERROR_INVALID, "`lacks`");
+    removal.allows_empty = has.allows_empty = lacks.allows_empty = true;
+    assert_int_equal(finish(columba_row_delete_if(client, &removal, &has, NULL)), COLUMBA_ERROR_OK);
+    assert_int_equal(finish(columba_row_put_if(client, &put, &lacks, NULL)), COLUMBA_ERROR_OK);
+    end();
+}
+
+static void programs_compiled_without_allows_empty_may_pass_empty_arrays(void **state)
+{
+    (void)state;
+    struct columba_row_write removal = a_write();
+    removal.size = offsetof(struct columba_row_write, allows_empty);
+    removal.column_count = 0;
+    const struct columba_row_condition none = {
+        .size = offsetof(struct columba_row_condition, allows_empty),
+        .has = &column,
+        .lacks = &column};
+    const struct columba_row_range all = {offsetof(struct columba_row_range, allows_empty), "t",
+                                          "p", 1, .from = ""};
+    begin(FAKE_WELL, NULL);
+    answer_with(MESSAGE_WIDE_CHANGE, (struct message){.type = MESSAGE_WIDE_PAGE});
+    assert_int_equal(finish(columba_row_delete_if(client, &removal, &none, NULL)),
+                     COLUMBA_ERROR_OK);
+    assert_int_equal(last_asked(MESSAGE_WIDE_CHANGE).wide_change.removal, WIDE_REMOVES_ROW);
+    answer_with(MESSAGE_WIDE_CLEAR, (struct message){.type = MESSAGE_WIDE_PAGE});
+    assert_int_equal(finish(columba_row_delete_range(client, &all, NULL)), COLUMBA_ERROR_OK);
+    end();
+}
+
 /* What the node says to one change after the other. */
 static const struct message *change_answers;
 static _Atomic uint32_t changes_asked;
@@ -622,6 +695,9 @@ int main(void)
         cmocka_unit_test(a_scan_stays_in_its_range),
         cmocka_unit_test(a_write_has_one_stamp),
         cmocka_unit_test(a_range_is_removed_page_by_page_with_one_stamp),
+        cmocka_unit_test(a_bound_without_its_length_removes_nothing),
+        cmocka_unit_test(columns_without_their_count_are_not_taken_for_none),
+        cmocka_unit_test(programs_compiled_without_allows_empty_may_pass_empty_arrays),
         cmocka_unit_test(a_change_is_repeated_only_if_it_was_not_done),
         cmocka_unit_test(reads_and_writes_say_what_was_given),
         cmocka_unit_test(bounds_cursors_names_and_rows_may_be_as_long_as_is_said),
