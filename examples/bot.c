@@ -197,11 +197,10 @@ static bool answer_all(const struct bot *bot)
 
 static struct columba_client *client_create(void)
 {
-    const char *contact = getenv("COLUMBA_CONTACT");
     struct columba_error_info error = {0};
     struct columba_client *client = NULL;
     struct columba_options *options = columba_options_create();
-    if (contact && columba_options_set_contacts(options, contact) != COLUMBA_ERROR_OK) {
+    if (columba_options_read_environment(options) != COLUMBA_ERROR_OK) {
         fprintf(stderr, "%s\n", columba_options_error(options));
     } else if (!(client = columba_client_create(options, &error))) {
         fprintf(stderr, "%s\n", error.text);

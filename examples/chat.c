@@ -58,9 +58,7 @@ int main(int argc, char **argv)
         return 1;
     }
     struct columba_options *options = columba_options_create();
-    const char *contacts = getenv("COLUMBA_CONTACT");
-    if (!options ||
-        (contacts && columba_options_set_contacts(options, contacts) != COLUMBA_ERROR_OK)) {
+    if (!options || columba_options_read_environment(options) != COLUMBA_ERROR_OK) {
         fprintf(stderr, "%s\n", options ? columba_options_error(options) : "out of memory");
         columba_options_destroy(options);
         return 2;

@@ -76,9 +76,12 @@ int main(int argc, char **argv)
         fprintf(stderr, "usage: secure FILE USER CONVERSATION [TEXT]\n");
         return 1;
     }
-    const char *contact = getenv("COLUMBA_CONTACT");
     struct columba_options *options = columba_options_create();
-    columba_options_set_contacts(options, contact != NULL ? contact : "127.0.0.1");
+    if (columba_options_read_environment(options) != COLUMBA_ERROR_OK) {
+        fprintf(stderr, "%s\n", columba_options_error(options));
+        columba_options_destroy(options);
+        return 1;
+    }
     struct columba_error_info error;
     struct columba_client *client = columba_client_create(options, &error);
     columba_options_destroy(options);

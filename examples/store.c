@@ -47,8 +47,12 @@ int main(int argc, char **argv)
     }
     setvbuf(stdout, NULL, _IOLBF, 0);
     struct columba_options *options = columba_options_create();
-    const char *contact = getenv("COLUMBA_CONTACT"), *text = argc > 4 ? argv[4] : NULL;
-    columba_options_set_contacts(options, contact != NULL ? contact : "127.0.0.1");
+    const char *text = argc > 4 ? argv[4] : NULL;
+    if (columba_options_read_environment(options) != COLUMBA_ERROR_OK) {
+        fprintf(stderr, "%s\n", columba_options_error(options));
+        columba_options_destroy(options);
+        return 1;
+    }
     struct columba_error_info error = {.code = COLUMBA_ERROR_OK};
     struct columba_client *client = columba_client_create(options, &error);
     const struct columba_store_new open = {.path = argv[1], .user = argv[2], .device = "example"};

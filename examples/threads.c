@@ -59,9 +59,8 @@ int main(int argc, char **argv)
         fprintf(stderr, "usage: threads USER CONVERSATION TEXT\n");
         return 1;
     }
-    const char *contacts = getenv("COLUMBA_CONTACT");
     struct columba_options *options = columba_options_create();
-    if (contacts && columba_options_set_contacts(options, contacts) != COLUMBA_ERROR_OK) {
+    if (columba_options_read_environment(options) != COLUMBA_ERROR_OK) {
         fprintf(stderr, "%s\n", columba_options_error(options));
         columba_options_destroy(options);
         return 1;

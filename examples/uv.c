@@ -46,11 +46,11 @@ static void on_sent(struct columba_future *future, void *user)
     columba_future_destroy(future);
 }
 
-static struct columba_client *connect_to(const char *contacts)
+static struct columba_client *client_create(void)
 {
     struct columba_client *client = NULL;
     struct columba_options *options = columba_options_create();
-    if (!contacts || columba_options_set_contacts(options, contacts) == COLUMBA_ERROR_OK) {
+    if (columba_options_read_environment(options) == COLUMBA_ERROR_OK) {
         client = columba_client_create(options, NULL);
     }
     columba_options_destroy(options);
@@ -63,7 +63,7 @@ int main(int argc, char **argv)
         fprintf(stderr, "usage: uv USER CONVERSATION TEXT\n");
         return 1;
     }
-    struct columba_client *client = connect_to(getenv("COLUMBA_CONTACT"));
+    struct columba_client *client = client_create();
     if (!client || columba_uv_start(&adapter, uv_default_loop(), client) != 0) {
         fprintf(stderr, "cannot create the client or the event loop\n");
         return 2;

@@ -83,6 +83,11 @@ struct columba_future *call_begin(struct columba_client *client, const struct co
         future_refuse(future, ERR_INVALID, "%s", refusal);
         return future;
     }
+    /* The headers give a program's plain call this size; the library's own calls have none. */
+    if (client->requires_call_as && call != NULL && call->size == sizeof(*call)) {
+        future_refuse(future, ERR_INVALID, "initialise the call with COLUMBA_CALL_AS");
+        return future;
+    }
     struct columba_call_as as = {.as_user = NULL};
     enum consistency known;
     if (call != NULL &&

@@ -264,6 +264,14 @@ COLUMBA_API enum columba_error_code columba_options_set_cluster_name(
  */
 COLUMBA_API enum columba_error_code columba_options_set_keyspace(struct columba_options *options,
                                                                  const char *name);
+/* Sets the contacts from COLUMBA_CONTACT and the keyspace from COLUMBA_KEYSPACE, as the commands
+ * do. A variable that is unset or empty leaves its option as it is. INVALID. */
+COLUMBA_API enum columba_error_code columba_options_read_environment(
+    struct columba_options *options);
+/* For a service that acts for users: a `call` that is neither NULL nor made with COLUMBA_CALL_AS is
+ * INVALID, instead of running with the service's permissions. */
+COLUMBA_API enum columba_error_code columba_options_require_call_as(
+    struct columba_options *options);
 /* Connections to each node, 1 to 8; default 1. */
 COLUMBA_API enum columba_error_code columba_options_set_connections_per_node(
     struct columba_options *options, uint32_t count);
@@ -388,7 +396,8 @@ struct columba_call {
 };
 
 /* For a service identity: the nodes check the call as if this user had made it, and reject it if
- * that device was unlinked. Initialise it with COLUMBA_CALL_AS, and pass the address of `call`. */
+ * that device was unlinked. Initialise it with COLUMBA_CALL_AS, and pass the address of `call`.
+ * Without the macro it looks like a plain columba_call: see columba_options_require_call_as. */
 struct columba_call_as {
     struct columba_call call; /* its size is that of the whole struct */
     const char *as_user;

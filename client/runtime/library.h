@@ -69,6 +69,7 @@ struct columba_options {
     uint32_t requests_max;
     bool is_administrator;
     bool is_single_address;
+    bool requires_call_as;
     struct login_options *login; /* NULL: none of them is set */
     char cluster_name[COLUMBA_NAME_MAX_BYTES + 1];
     char keyspace[COLUMBA_KEYSPACE_MAX_BYTES + 1];
@@ -231,6 +232,7 @@ struct columba_client {
     uint32_t file_unsent_s;     /* the same */
     bool is_single_address;
     bool is_suspended;
+    bool requires_call_as;
     uint64_t connections_made;
     uint32_t consistency;
     uint32_t timeout_ms;

@@ -120,6 +120,44 @@ enum columba_error_code columba_options_set_keyspace(struct columba_options *opt
     return COLUMBA_ERROR_OK;
 }
 
+static enum columba_error_code variable_read(
+    struct columba_options *options, const char *name,
+    enum columba_error_code (*set)(struct columba_options *options, const char *value))
+{
+    const char *value = process_variable(name);
+    if (value == NULL || *value == '\0') {
+        return COLUMBA_ERROR_OK;
+    }
+    const enum columba_error_code code = set(options, value);
+    if (code != COLUMBA_ERROR_OK) {
+        char text[sizeof(options->error)];
+        snprintf(text, sizeof(text), "%.24s: %.480s", name, options->error);
+        memcpy(options->error, text, strlen(text) + 1);
+    }
+    return code;
+}
+
+enum columba_error_code columba_options_read_environment(struct columba_options *options)
+{
+    if (options == NULL) {
+        return COLUMBA_ERROR_INVALID;
+    }
+    const enum columba_error_code code =
+        variable_read(options, "COLUMBA_CONTACT", columba_options_set_contacts);
+    return code != COLUMBA_ERROR_OK
+               ? code
+               : variable_read(options, "COLUMBA_KEYSPACE", columba_options_set_keyspace);
+}
+
+enum columba_error_code columba_options_require_call_as(struct columba_options *options)
+{
+    if (options == NULL) {
+        return COLUMBA_ERROR_INVALID;
+    }
+    options->requires_call_as = true;
+    return COLUMBA_ERROR_OK;
+}
+
 enum columba_error_code columba_options_set_connections_per_node(struct columba_options *options,
                                                                  uint32_t count)
 {

@@ -1,7 +1,9 @@
 /*
  * call-as USER DEVICE VERB OBJECT...: makes each call with as_user on one client, and prints the
- * names of the results. A USER or DEVICE of "-" is NULL. With the verb `as`, the user changes.
+ * names of the results. A USER or DEVICE of "-" is NULL. With the verb `as`, the user changes;
+ * `slipping-as` does that without the macro.
  */
+#undef COLUMBA_EXPLICIT_SIZES /* as an application is compiled */
 #include <columba.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -69,14 +71,20 @@ static const char *name_of(const char *argument)
 int main(int argc, char **argv)
 {
     struct columba_options *options = columba_options_create();
-    columba_options_set_contacts(options, getenv("COLUMBA_CONTACT"));
-    columba_options_set_keyspace(options, getenv("COLUMBA_KEYSPACE"));
+    if (columba_options_read_environment(options) != COLUMBA_ERROR_OK) {
+        puts(columba_options_error(options));
+        columba_options_destroy(options);
+        return 0;
+    }
+    columba_options_require_call_as(options);
     struct columba_client *client = columba_client_create(options, NULL);
     columba_options_destroy(options);
     struct columba_call_as call = COLUMBA_CALL_AS(name_of(argv[1]), name_of(argv[2]));
     for (int i = 3; i + 1 < argc; i += 2) {
         if (strcmp(argv[i], "as") == 0) {
             call.as_user = name_of(argv[i + 1]);
+        } else if (strcmp(argv[i], "slipping-as") == 0) {
+            call = (struct columba_call_as){.as_user = argv[i + 1]};
         } else {
             puts(columba_error_name(run(client, argv[i], argv[i + 1], &call)));
         }
