@@ -36,6 +36,7 @@ Columns, elements and rows are removed. What stays by its rule goes only for goo
   $ columba row delete profiles ann home street sum --set tags=new
   $ columba row delete profiles ann work --format json
   {"table":"profiles","partition":"ann","row":"work","done":"delete"}
+  ! {"program":"columba","message":"the row's --first and --greatest columns stay; only --for-good deletes them"}
   $ columba row scan profiles ann
   ROW  city tags since low top                 visits
   home Lima vip                                
@@ -62,8 +63,8 @@ Keys and values are any bytes: from standard input as they are, or in hexadecima
 
   $ printf 'a\0b\033[1m\n' | columba row put bytes one $'r\033' $'x\U000e0041=8 bytes.' --stdin value
   $ columba row scan bytes one
-  ROW   value             x\u{e0041}
-  r\x1b a\x00b\x1b[1m\x0a 8 bytes.
+  ROW    value             x\u{e0041}
+  0x721b a\x00b\x1b[1m\x0a 8 bytes.
   $ columba row put --hex bytes 00Ff 09fe value=c3A0ff one=ff --greatest short=6162 --greatest text=313233343536373839 --greatest long=0000000000000102
   $ columba row scan --hex bytes 00ff
   ROW    one  value    long short text
@@ -93,7 +94,7 @@ A range is from a key up to before another one. `next` is the cursor of the rows
   $ columba row scan letters all --limit 1 --backwards
   ROW is
   e   e
-  ! columba: there may be more rows: pass the last one to --cursor to continue
+  ! columba: there may be more rows: continue with --cursor e
   $ keys letters all --limit 2 --cursor a
   [["b","c"],true,"c"]
   $ keys letters all --backwards --cursor c
@@ -110,6 +111,54 @@ A range is from a key up to before another one. `next` is the cursor of the rows
   [["d"],false,null]
   $ columba row delete files ann --all; columba row scan files ann --format json
   {"table":"files","partition":"ann","rows":[],"more":false,"next":null}
+
+A printed key can be passed back. It stands for its bytes only if they are a row and its text is none.
+
+  $ for n in 1 2 3; do quietly columba row put --hex meter 61 0x0000000$n n=3$n; done
+  $ columba row scan meter a --limit 2
+  ROW        n
+  0x00000001 1
+  0x00000002 2
+  ! columba: there may be more rows: continue with --cursor-hex 00000002
+  $ for cursor in --cursor-hex=00000002 --cursor=0x00000002 --from=0x00000003; do columba row scan meter a $cursor | tail -n +2; done
+  0x00000003 3
+  0x00000003 3
+  0x00000003 3
+  $ quietly columba row scan meter a --limit 1 --format json; gojq -c '[.rows[].row_hex, .next_hex]' out
+  ["00000001","00000001"]
+  $ columba row put meter a 0x00000001 n=one; columba row get --hex meter 61 0x00000001
+  ROW        n
+  0x00000001 one
+  $ misused columba row delete meter a --to 0x00000000
+  ! columba: there is no row 0x00000000, so it may be text or bytes: pass --hex, and give the partition in hexadecimal too
+  $ columba row delete meter a --to 0x00000002; columba row delete meter a 0x00000003; keys meter a
+  [["\u0000\u0000\u0000\u0002"],false,null]
+  $ columba row put wallets all 0x00ff n=text; columba row put wallets all 0x01ff n=text
+  $ keys wallets all --from 0x01
+  [["0x01ff"],false,null]
+  $ columba row put --hex wallets 616c6c 00ff n=62; columba row delete wallets all 0x00ff; columba row scan wallets all
+  ROW    n
+  0x00ff b
+  0x01ff text
+
+A deletion that would miss what it names fails, and one that finds nothing says so.
+
+  $ quietly columba row put staff all ann city=Lima roles=old --set roles=admin --first since=2019
+  $ columba row delete staff all ann roles; columba row delete staff all ann city roles
+  ! columba: nothing was deleted: roles is a set; name its elements with --set roles=ELEMENT
+  [2]
+  $ columba row delete staff all ann since --if-present
+  ! columba: nothing was deleted: since is a --first or --greatest column, which goes only with the whole row and --for-good
+  [2]
+  $ columba row delete staff all ann ctiy; columba row delete staff all anne; columba row get staff all ann
+  ! columba: the row has no column ctiy
+  ! columba: there is no such row
+  ROW city since roles
+  ann Lima 2019  admin
+  $ columba row delete staff all ann; columba row delete staff all ann
+  ! columba: the row's --first and --greatest columns stay; only --for-good deletes them
+  ! columba: nothing was deleted: the row has only --first and --greatest columns, which go only with --for-good
+  [2]
 
 A table shows the first 64 names, and says so where there are more.
 

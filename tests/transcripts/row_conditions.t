@@ -81,13 +81,17 @@ What is misspelt is said.
         1 ! columba: --hex: '0g' must be pairs of hexadecimal digits
         5 ! columba: --hex: 'x' must be pairs of hexadecimal digits
 
-All rows of a partition have to be meant: a bound that is empty, as a variable that is not set, is none.
+All rows of a partition have to be meant: a bound that is empty, as a variable that is not set, is an error.
 
   $ quietly columba row put t p r a=1 --set tags=vip
   $ misused columba row delete t p
   ! columba: ROW is missing: name a row, or pass --all to delete all rows
   $ misused columba row delete t p --from '' --to ''
   ! columba: ROW is missing: name a row, or pass --all to delete all rows
+  $ misused columba row delete t p --from a --to ''
+  ! columba: --to is empty: omit it to delete through the last row
+  $ misused columba row delete t p --from '' --to s
+  ! columba: --from is empty: omit it to delete from the first row
   $ misused columba row delete t p --all --for-good
   ! columba: --for-good applies only to delete of one named row
 

@@ -376,7 +376,9 @@ const struct tool_command command_table[] = {
                  "delete TABLE PARTITION [ROW [NAME...]]",
         .text = "'put' sets columns of a row. 'get' prints a row, and 'scan' a partition's rows in "
                 "key order; NAME selects columns. 'delete' removes the named columns, a row, or "
-                "with --from, --to or --all a range of rows.",
+                "with --from, --to or --all a range of rows.\n"
+                "A row key that is not plain text is printed as 0x and hexadecimal digits. You can "
+                "pass it back in that form while the row exists, and with --hex at any time.",
         .examples = "columba row put profiles ann main city=Lisbon\n"
                     "columba row scan profiles ann",
     },

@@ -467,7 +467,8 @@ static void hexadecimal_digits_are_all_sixteen_in_either_case_and_no_others(void
     for (const char *other = "/:@G`g!\xe1"; *other; other++) {
         ended(command("row get --hex t 70 '72%c0'", *other), 1, "pairs of hexadecimal digits");
     }
-    ended(command("row get --hex t 70 0073 --format json"), 2, "`row`:`\\u0000s`,`columns`:[]}");
+    ended(command("row get --hex t 70 0073 --format json"), 2,
+          "`row`:`\\u0000s`,`row_hex`:`0073`,`columns`:[]}");
     /* One mistake is told, and nothing is read or written after it. */
     static const char *const wrong[] = {"a b=1",
                                         "--first a --set b=1",

@@ -281,12 +281,13 @@ static void a_row_has_all_that_was_given_for_it(void **state)
     ended(command("row get t p r --format json"), 0, "`text`:`in`,`expires_at_ms`:");
     ended(command("row put --hex t 00 0001 --first a=00 --first b=62 --first c=63 --first d=64 "
                   "--first e=65 --first f=66 --greatest g=ff00000000000000 --format json"),
-          0, "`partition`:`\\u0000`,`row`:`\\u0000\\u0001`,");
+          0, "`partition`:`\\u0000`,`partition_hex`:`00`,`row`:`\\u0000\\u0001`,");
     ended(command("row get --hex t 00 0001"), 0, " \\x00 b c d e f 0xff00000000000000\n");
     ended(command("row put --hex t 00 000102 a=61"), 0, "");
     ended(command("row scan --hex t 00 --from 00 --to 000102 --format json"), 0, "`rows`:[{");
     assert_int_equal(times_in(inside.out, "`row`"), 1);
-    ended(command("row scan --hex t 00 --cursor 0001 --format json"), 0, "\\u0002`,`columns`");
+    ended(command("row scan --hex t 00 --cursor 0001 --format json"), 0,
+          "\\u0002`,`row_hex`:`000102`,`columns`");
     assert_int_equal(times_in(inside.out, "`row`"), 1);
     ended(command("row delete --hex t 00 --from 000102 --to 01"), 0, "");
     ended(command("row get --hex t 00 0001"), 0, "");

@@ -9,6 +9,7 @@
  * Rows are as in row_output.h. get without such a row: exit 2, and no columns.
  */
 #include <inttypes.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,7 +17,9 @@
 #include "tools/columba/columba_commands.h"
 #include "tools/common/envelope.h"
 #include "tools/columba/data/row_given.h"
+#include "tools/columba/data/row_key.h"
 #include "tools/columba/data/row_output.h"
+#include "tools/columba/data/row_removal.h"
 
 #define SCAN_ROWS_DEFAULT 100u
 
@@ -27,6 +30,7 @@ struct row_options {
     char *from;
     char *to;
     char *cursor;
+    char *cursor_hex;
     char *limit;
     int is_backwards;
     int replaces;
@@ -51,10 +55,25 @@ struct row_tool {
     struct row_bytes row;
 };
 
+static struct columba_row_range partition_range(const struct row_tool *row)
+{
+    return (struct columba_row_range){.table = row->table,
+                                      .partition = row->partition.data,
+                                      .partition_bytes = row->partition.size};
+}
+
+/* An option that was not given leaves the key empty. False: said. */
+static bool key_take(const struct row_tool *row, const char *text, enum row_key_use use,
+                     struct row_bytes *out_key)
+{
+    const struct columba_row_range partition = partition_range(row);
+    return !text || row_key_take(&row->options->given, &partition, text, use, out_key);
+}
+
 static json_t *place_json(const struct row_tool *row)
 {
     json_t *object = json_pack("{s:s}", "table", row->table);
-    command_add_named_bytes(object, "partition", row->partition.data, row->partition.size);
+    row_key_add(object, "partition", row->partition.data, row->partition.size);
     return object;
 }
 
@@ -107,7 +126,7 @@ static enum tool_exit row_written(const struct row_tool *row, struct columba_fut
                              row->tool->arguments[3], row->table, row->partition_text);
     if (is_done && row->tool->is_json) {
         json_t *object = place_json(row);
-        command_add_named_bytes(object, "row", row->row.data, row->row.size);
+        row_key_add(object, "row", row->row.data, row->row.size);
         json_object_set_new(object, "done", json_string(done));
         tool_print_json(row->tool, object);
     }
@@ -152,7 +171,7 @@ static enum tool_exit row_write_if(const struct row_tool *row,
     enum tool_exit result = TOOL_USAGE;
     if (row_conditions_take(&options->given, options->given.has, true, &has) &&
         row_conditions_take(&options->given, options->given.lacks, false, &lacks) &&
-        tool_connect(row->tool, &result)) {
+        (is_put || row_removal_check(row->tool, write, false))) {
         const struct columba_row_condition condition = {
             .presence = options->if_present  ? COLUMBA_ROW_PRESENT
                         : options->if_absent ? COLUMBA_ROW_ABSENT
@@ -172,10 +191,6 @@ static enum tool_exit row_write_if(const struct row_tool *row,
 static enum tool_exit row_write_anyhow(const struct row_tool *row,
                                        const struct columba_row_write *write, bool is_put)
 {
-    enum tool_exit result;
-    if (!tool_connect(row->tool, &result)) {
-        return result;
-    }
     return is_put ? row_written(row, columba_row_put(row->tool->client, write, NULL), "put")
                   : row_written(row, columba_row_delete(row->tool->client, write, NULL), "delete");
 }
@@ -201,8 +216,11 @@ static enum tool_exit row_write(struct row_tool *row, bool is_put)
                                                 .replaces = row->options->replaces != 0,
                                                 .for_good = row->options->for_good != 0,
                                                 .stamp = stamp};
-        result =
-            (has_condition(row->options) ? row_write_if : row_write_anyhow)(row, &write, is_put);
+        if (has_condition(row->options)) {
+            result = row_write_if(row, &write, is_put);
+        } else if (is_put || row_removal_check(row->tool, &write, true)) {
+            result = row_write_anyhow(row, &write, is_put);
+        }
     }
     row_columns_clear(&columns);
     return result;
@@ -213,7 +231,7 @@ static enum tool_exit row_put(struct row_tool *row)
     return row_write(row, true);
 }
 
-/* All rows of a partition have to be meant, and an empty bound is none. */
+/* All rows of a partition have to be meant. An empty bound is usually an unset variable. */
 static enum tool_exit range_delete(struct row_tool *row)
 {
     const struct row_options *options = row->options;
@@ -224,16 +242,19 @@ static enum tool_exit range_delete(struct row_tool *row)
         return tool_wrong(row->tool,
                           "ROW is missing: name a row, or pass --all to delete all rows");
     }
-    if ((!options->from || row_bytes_take(&options->given, options->from, &from)) &&
-        (!options->to || row_bytes_take(&options->given, options->to, &to)) &&
-        tool_connect(row->tool, &result)) {
-        const struct columba_row_range range = {.table = row->table,
-                                                .partition = row->partition.data,
-                                                .partition_bytes = row->partition.size,
-                                                .from = from.data,
-                                                .from_bytes = from.size,
-                                                .to = to.data,
-                                                .to_bytes = to.size};
+    if (has_bound && options->from && !options->from[0]) {
+        return tool_wrong(row->tool, "--from is empty: omit it to delete from the first row");
+    }
+    if (has_bound && options->to && !options->to[0]) {
+        return tool_wrong(row->tool, "--to is empty: omit it to delete through the last row");
+    }
+    if (!has_bound || (key_take(row, options->from, ROW_KEY_BOUND, &from) &&
+                       key_take(row, options->to, ROW_KEY_BOUND, &to))) {
+        struct columba_row_range range = partition_range(row);
+        range.from = from.data;
+        range.from_bytes = from.size;
+        range.to = to.data;
+        range.to_bytes = to.size;
         struct columba_future *future = columba_row_delete_range(row->tool->client, &range, NULL);
         bool is_done =
             tool_wait(row->tool, future, "removing rows in %s %s", row->table, row->partition_text);
@@ -261,10 +282,6 @@ static enum tool_exit row_delete(struct row_tool *row)
 static enum tool_exit row_get(struct row_tool *row)
 {
     struct tool *tool = row->tool;
-    enum tool_exit result;
-    if (!tool_connect(tool, &result)) {
-        return result;
-    }
     const struct columba_row_read read = {.table = row->table,
                                           .partition = row->partition.data,
                                           .partition_bytes = row->partition.size,
@@ -274,7 +291,7 @@ static enum tool_exit row_get(struct row_tool *row)
                                           .column_count = tool->argument_count - 4,
                                           .is_serial = row->options->is_serial != 0};
     struct columba_future *future = columba_row_get(tool->client, &read, NULL);
-    result = TOOL_FAILED;
+    enum tool_exit result = TOOL_FAILED;
     if (tool_wait(tool, future, "reading row %s in %s %s", tool->arguments[3], row->table,
                   row->partition_text)) {
         const struct columba_row_page *page = columba_future_rows(future);
@@ -329,13 +346,30 @@ static bool scan_read(const struct row_tool *row, struct scan *scan)
     return is_good;
 }
 
+/* The cursor is not always the last row, and the advice has to work in a shell as it stands. */
+static void continuation_say(const struct row_tool *row, const struct row_bytes *next)
+{
+    static const char unquoted[] =
+        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.:/@";
+    char text[2 * COLUMBA_ROW_KEY_MAX_BYTES + 1] = "";
+    const size_t size = next->size <= COLUMBA_ROW_KEY_MAX_BYTES ? next->size : 0;
+    memcpy(text, next->data, size);
+    const bool is_word = !row->options->given.is_hex && strspn(text, unquoted) == size &&
+                         strncmp(text, "0x", 2) != 0;
+    if (!is_word) {
+        sodium_bin2hex(text, sizeof(text), (const uint8_t *)next->data, size);
+    }
+    tool_say(row->tool, "there may be more rows: continue with --cursor%s %s",
+             is_word ? "" : "-hex", text);
+}
+
 static void scan_print(const struct row_tool *row, const struct scan *scan)
 {
     json_t *object = place_json(row);
     json_object_set(object, "rows", scan->rows);
     json_object_set_new(object, "more", json_boolean(scan->more));
     if (scan->more) {
-        command_add_named_bytes(object, "next", scan->next.data, scan->next.size);
+        row_key_add(object, "next", scan->next.data, scan->next.size);
     } else {
         json_object_set_new(object, "next", json_null());
     }
@@ -345,7 +379,7 @@ static void scan_print(const struct row_tool *row, const struct scan *scan)
     }
     row_print_table(row->tool, scan->rows);
     if (scan->more) {
-        tool_say(row->tool, "there may be more rows: pass the last one to --cursor to continue");
+        continuation_say(row, &scan->next);
     }
     json_decref(object);
 }
@@ -356,12 +390,13 @@ static enum tool_exit row_scan(struct row_tool *row)
     struct row_bytes from = {0}, to = {0}, cursor = {0};
     enum tool_exit result = TOOL_USAGE;
     struct scan scan = {.limit = SCAN_ROWS_DEFAULT, .rows = json_array()};
-    if ((!options->from || row_bytes_take(&options->given, options->from, &from)) &&
-        (!options->to || row_bytes_take(&options->given, options->to, &to)) &&
-        (!options->cursor || row_bytes_take(&options->given, options->cursor, &cursor)) &&
+    const struct row_given in_hex = {.tool = row->tool, .is_hex = true};
+    if (key_take(row, options->from, ROW_KEY_BOUND, &from) &&
+        key_take(row, options->to, ROW_KEY_BOUND, &to) &&
+        key_take(row, options->cursor, ROW_KEY_BOUND, &cursor) &&
+        (!options->cursor_hex || row_bytes_take(&in_hex, options->cursor_hex, &cursor)) &&
         (!options->limit ||
-         tool_number(row->tool, "--limit", options->limit, 1, INT64_MAX, &scan.limit)) &&
-        tool_connect(row->tool, &result)) {
+         tool_number(row->tool, "--limit", options->limit, 1, INT64_MAX, &scan.limit))) {
         scan.range = (struct columba_row_range){.table = row->table,
                                                 .partition = row->partition.data,
                                                 .partition_bytes = row->partition.size,
@@ -421,7 +456,11 @@ static const char *options_problem(const struct tool *tool, const struct row_act
         !is_put) {
         return "--first, --greatest, --stdin, --expires and --replace apply only to put";
     }
-    if ((options->limit || options->cursor || options->is_backwards) && !scans) {
+    if (options->cursor && options->cursor_hex) {
+        return "pass --cursor or --cursor-hex, not both";
+    }
+    if ((options->limit || options->cursor || options->cursor_hex || options->is_backwards) &&
+        !scans) {
         return "--limit, --cursor and --backwards apply only to scan";
     }
     if ((options->from || options->to || options->is_all) && !scans && !deletes_range) {
@@ -458,15 +497,18 @@ static enum tool_exit run(struct tool *tool, const struct row_options *options)
                            .options = options,
                            .table = tool->arguments[1],
                            .partition_text = tool->arguments[2]};
-    enum tool_exit result = TOOL_USAGE;
+    enum tool_exit result;
+    if (!tool_connect(tool, &result)) {
+        return result;
+    }
+    result = TOOL_USAGE;
     if (row_bytes_take(&options->given, tool->arguments[2], &row.partition) &&
-        (!action->has_row || tool->argument_count < 4 ||
-         row_bytes_take(&options->given, tool->arguments[3], &row.row))) {
+        key_take(&row, action->has_row ? tool->arguments[3] : NULL, ROW_KEY_ROW, &row.row)) {
         result = action->run(&row);
     }
     free(row.partition.data);
     free(row.row.data);
-    /* What is given cannot be taken without memory either. */
+    /* Taking what was given also fails without memory, or without a node. */
     return result == TOOL_USAGE && !tool->was_misused ? TOOL_FAILED : result;
 }
 
@@ -512,6 +554,8 @@ enum tool_exit row_command(struct tool *tool, int argc, const char **argv)
          "scan: maximum number of rows (default 100)", "N"},
         {"cursor", 0, POPT_ARG_STRING, &options.cursor, 0,
          "scan: continue after this row (\"next\" in the JSON output)", "ROW"},
+        {"cursor-hex", 0, POPT_ARG_STRING, &options.cursor_hex, 0,
+         "scan: the same in hexadecimal (\"next_hex\")", "HEX"},
         {"hex", 0, POPT_ARG_NONE, &options.given.is_hex, 0,
          "partition, row and values are hexadecimal", NULL},
         POPT_TABLEEND,
@@ -521,8 +565,8 @@ enum tool_exit row_command(struct tool *tool, int argc, const char **argv)
         result = run(tool, &options);
     }
     row_given_clear(&options.given);
-    char *texts[] = {options.expires, options.stamp,  options.from,
-                     options.to,      options.cursor, options.limit};
+    char *texts[] = {options.expires, options.stamp,      options.from, options.to,
+                     options.cursor,  options.cursor_hex, options.limit};
     for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
         free(texts[i]);
     }

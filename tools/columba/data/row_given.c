@@ -24,6 +24,8 @@ static bool is_allocated(const struct row_given *given, const void *memory)
 
 bool row_bytes_take(const struct row_given *given, const char *text, struct row_bytes *out_bytes)
 {
+    const char *typed = text;
+    text += given->is_hex && strncmp(text, "0x", 2) == 0 && text[2] != '\0' ? 2 : 0;
     size_t size = strlen(text);
     char *data = calloc(1, size + 1);
     if (!is_allocated(given, data)) {
@@ -33,7 +35,7 @@ bool row_bytes_take(const struct row_given *given, const char *text, struct row_
     for (size_t i = 0; given->is_hex && i < size; i += 2) {
         int high = digit_of(text[i]), low = high < 0 ? -1 : digit_of(text[i + 1]);
         if (low < 0) {
-            tool_wrong(given->tool, "--hex: '%s' must be pairs of hexadecimal digits", text);
+            tool_wrong(given->tool, "--hex: '%s' must be pairs of hexadecimal digits", typed);
             free(data);
             return false;
         }

@@ -2,12 +2,14 @@
 
 #include <inttypes.h>
 #include <libsmartcols/libsmartcols.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/bytes.h"
 #include "tools/columba/columba_commands.h"
+#include "tools/columba/data/row_key.h"
 #include "tools/common/printable.h"
 
 /* What a terminal shows of names in front of a table; further columns are in --format json. */
@@ -39,6 +41,18 @@ static json_t *column_json(const struct columba_row_column *column)
     return object;
 }
 
+void row_key_add(json_t *object, const char *name, const void *key, size_t size)
+{
+    command_add_named_bytes(object, name, key, size);
+    if (!row_key_is_text(key, size) && size <= COLUMBA_ROW_PARTITION_MAX_BYTES) {
+        char hex_name[sizeof("partition_hex")];
+        char hex[2 * COLUMBA_ROW_PARTITION_MAX_BYTES + 1];
+        snprintf(hex_name, sizeof(hex_name), "%s_hex", name);
+        sodium_bin2hex(hex, sizeof(hex), key, size);
+        json_object_set_new(object, hex_name, json_string(hex));
+    }
+}
+
 json_t *row_json(const struct columba_row *row)
 {
     json_t *columns = json_array();
@@ -46,7 +60,7 @@ json_t *row_json(const struct columba_row *row)
         json_array_append_new(columns, column_json(&row->columns[i]));
     }
     json_t *object = json_object();
-    command_add_named_bytes(object, "row", row->row, row->row_bytes);
+    row_key_add(object, "row", row->row, row->row_bytes);
     json_object_set_new(object, "columns", columns);
     return object;
 }
@@ -54,7 +68,7 @@ json_t *row_json(const struct columba_row *row)
 /* ---- table ------------------------------------------------------------------------------------
  */
 
-/* As text, else its hexadecimal digits; the caller's. */
+/* Its hexadecimal digits if it has them, else its text; the caller's. */
 static char *text_of(const json_t *object, const char *name, const char *hex_name)
 {
     const json_t *text = json_object_get(object, name);
@@ -65,10 +79,10 @@ static char *text_of(const json_t *object, const char *name, const char *hex_nam
     if (!out) {
         return NULL;
     }
-    if (json_is_string(text)) {
-        printable_write(out, json_string_value(text), json_string_length(text), NULL);
-    } else if (json_is_string(hex)) {
+    if (json_is_string(hex)) {
         fprintf(out, "0x%s", json_string_value(hex));
+    } else if (json_is_string(text)) {
+        printable_write(out, json_string_value(text), json_string_length(text), NULL);
     }
     fclose(out);
     return copy;

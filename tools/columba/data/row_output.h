@@ -4,7 +4,8 @@
  *   {"row" or "row_hex", "columns": [{"name", "rule", "text" or "text_hex", "put_ts_ms",
  *    "expires_at_ms"}, …]}
  *
- * What is not UTF-8 is null, and stands beside it in hexadecimal. A greatest value of 8 bytes has
+ * What is not UTF-8 is null, and stands beside it in hexadecimal; so does a key that is not plain
+ * text (row_key.h), without being null. A greatest value of 8 bytes has
  * "number" as well: that is how `columba row put --greatest` writes one. Of a set each element is a
  * column.
  */
@@ -18,6 +19,8 @@
 
 /* "last", "first", "greatest", "set". */
 const char *row_rule_name(enum columba_rule rule);
+/* Adds a key under `name` and, unless it is plain text, under NAME_hex. */
+void row_key_add(json_t *object, const char *name, const void *key, size_t size);
 /* NULL: no memory. */
 json_t *row_json(const struct columba_row *row);
 /* Of objects of row_json. That columns are left out is said. */
