@@ -112,3 +112,12 @@ With a key, texts are for those who have it; they see what was not sealed.
   $ eventually says Secret columba inbox cid --limit 1 --key-file key
   $ columba inbox cid --limit 1 | sed -n 's/.* ann:/ann:/p'
   ann: [the message is encrypted and no key was given]
+
+Deleting a file that is not there succeeds, but not in silence.
+
+  $ quietly columba conversation create album --member fay --member gus
+  $ echo photo >photo; quietly columba send --from fay --to album --file photo ''
+  $ file=$(command columba files list fay | gojq -r .id)
+  $ columba files delete gus $file
+  ! columba: gus has no file with this id
+  $ columba files delete fay $file; columba files list fay

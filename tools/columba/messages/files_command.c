@@ -48,6 +48,26 @@ static bool files_list(struct tool *tool, const char *user)
     return is_good;
 }
 
+/* Deleting a missing file succeeds, because deletions are repeated. But the id may be mistyped. */
+static void unlisted_warn(struct tool *tool, const char *user, const struct columba_id *id)
+{
+    struct columba_id before = *id;
+    for (size_t i = sizeof(before.bytes); i > 0; i--) {
+        before.bytes[i - 1]--;
+        if (before.bytes[i - 1] != UINT8_MAX) {
+            break;
+        }
+    }
+    struct columba_future *future = columba_files_list(tool->client, user, &before, NULL);
+    if (columba_future_wait(future) == COLUMBA_ERROR_OK) {
+        const struct columba_file_page *page = columba_future_files(future);
+        if (page->count > 0 ? memcmp(&page->files[0].id, id, sizeof(*id)) != 0 : !page->more) {
+            tool_warn(tool, "%s has no file with this id", user);
+        }
+    }
+    columba_future_destroy(future);
+}
+
 static bool call_finish(struct tool *tool, struct columba_future *future, const char *doing)
 {
     const bool is_done = tool_wait(tool, future, "%s", doing);
@@ -82,6 +102,9 @@ enum tool_exit files_command(struct tool *tool, int argc, const char **argv)
     const struct columba_sweep sweep = {.bucket = tool_bucket(tool)};
     deletion.bucket = sweep.bucket;
     *(tool->argument_count == 3 ? &deletion.user : &deletion.url) = deletes ? words[1] : NULL;
+    if (deletion.user != NULL) {
+        unlisted_warn(tool, deletion.user, &deletion.id);
+    }
     const bool is_done =
         lists    ? files_list(tool, words[1])
         : sweeps ? call_finish(tool, columba_files_sweep(tool->client, &sweep, NULL), "sweeping")
