@@ -151,3 +151,29 @@ What is refused:
   $ long=$(printf './%.0s' {1..2045})
   $ for words in init list data rotate 'node n' 'revoke node n'; do briefly columbactl keys $words --in $long | cut -c-20; done | uniq -c
         6 [2] columbactl: ././
+
+A user can be revoked under any name that a token accepts, though no file could have it.
+
+  $ mkdir -m 700 names; quietly columbactl keys init --in names
+  $ for name in acme/ann .ann "$(printf 'n%.0s' {1..511})/"; do quietly columbactl keys revoke user "$name" --in names; cat "$HOME/err"; done
+  $ awk '{ print $1, length($2), substr($2, 1, 8) }' names/cluster.revoked
+  user 8 acme/ann
+  user 4 .ann
+  user 512 nnnnnnnn
+  $ briefly columbactl keys revoke user $'a/\nnode b' --in names
+  [1] columbactl: expected one NAME without spaces or / that does not start with a dot
+
+COLUMBA_KEYSPACE limits a new identity as --keyspace does. It leaves a rotation and other kinds alone.
+
+  $ COLUMBA_KEYSPACE=shop columbactl keys issuer login --in names
+  names/login.issuer
+  ! columbactl: limiting the identity to keyspace shop, which COLUMBA_KEYSPACE names
+  $ COLUMBA_KEYSPACE=other columbactl keys rotate issuer login --in names
+  names/login.issuer
+  $ for keyspace in shop other; do briefly columbactl keys user $keyspace --keyspace $keyspace --signer names/login.issuer --in names | cut -c-36; done
+  [0] names/shop.user
+  [2] columbactl: that key cannot sign
+  $ COLUMBA_KEYSPACE=shop columbactl keys operator ops --in names
+  names/ops.operator
+  $ briefly columbactl keys service app --keyspace '' --in names
+  [1] columbactl: --keyspace is empty: name the keyspace to limit the identity to

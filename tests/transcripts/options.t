@@ -285,6 +285,22 @@ What `columbactl` does is about the whole cluster, unless the command is one of 
   $ COLUMBA_KEYSPACE=$long quietly columbactl status
   $ quietly columbactl ring --keyspace chat
 
+The variable never lets a command take something from keyspaces that it does not name.
+
+  $ COLUMBA_KEYSPACE=staging misused columbactl alter replication dc1=1
+  ! columbactl: COLUMBA_KEYSPACE does not apply: this command is about the whole cluster; unset the variable, or use 'columbactl keyspace alter staging'
+  $ COLUMBA_KEYSPACE=staging misused columbactl hints truncate
+  ! columbactl: COLUMBA_KEYSPACE does not apply: this command drops the hints of all keyspaces; unset the variable
+
+An empty value, as of an unset variable, does not select a default for what cannot be undone.
+
+  $ misused columbactl erase user nobody --yes --keyspace ''
+  ! columbactl: --keyspace is empty: name the keyspace to erase from
+  $ misused columbactl backup --to '' --keep 1
+  ! columbactl: --to is empty: omit it to prune backup_directory
+  $ misused columbactl status --contact ''
+  ! columbactl: --contact is empty: name a node, or omit the option
+
 Output that is lost is a failure, however much it was.
 
   $ command columba --version >/dev/full

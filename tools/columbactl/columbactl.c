@@ -295,16 +295,40 @@ static void endpoints_take(struct tool *tool, const char **arguments)
     }
 }
 
-/* One keyspace is repaired only if it was named here. */
 static void repair_take(struct tool *tool, const char **arguments)
 {
-    if (tool->keyspace && tool->argument_count == 0) {
-        tool->is_about_keyspace = true;
-        arguments[0] = "keyspace";
-        arguments[1] = tool->keyspace;
-        tool->arguments = arguments;
-        tool->argument_count = 2;
+    const char *keyspace = tool->keyspace ? tool->keyspace : tool_keyspace(tool);
+    if (keyspace == NULL || tool->argument_count > 0) {
+        return;
     }
+    if (tool->keyspace == NULL) {
+        tool_warn(tool, "repairing only keyspace %s, which COLUMBA_KEYSPACE names", keyspace);
+    }
+    tool->is_about_keyspace = true;
+    arguments[0] = "keyspace";
+    arguments[1] = keyspace;
+    tool->arguments = arguments;
+    tool->argument_count = 2;
+}
+
+/* Other commands for the whole cluster ignore the variable, so that it can stay exported. These
+ * would take copies or guarantees from keyspaces that it does not name. False: said. */
+static bool keyspace_variable_check(struct tool *tool)
+{
+    const char *keyspace = tool->keyspace ? NULL : tool_keyspace(tool);
+    if (keyspace != NULL && strcmp(tool->command, "alter") == 0) {
+        tool_wrong(tool,
+                   "COLUMBA_KEYSPACE does not apply: this command is about the whole cluster; "
+                   "unset the variable, or use 'columbactl keyspace alter %s'",
+                   keyspace);
+        return false;
+    }
+    if (keyspace != NULL && is_asked(tool, "hints", "truncate")) {
+        tool_wrong(tool, "COLUMBA_KEYSPACE does not apply: this command drops the hints of all "
+                         "keyspaces; unset the variable");
+        return false;
+    }
+    return true;
 }
 
 struct given {
@@ -338,6 +362,9 @@ static enum tool_exit run_parsed(struct tool *tool, const struct ctl_command *co
     if (command->show == show_endpoints || command->show == show_ring ||
         command->show == show_ring_ranges) {
         endpoints_take(tool, arguments);
+    }
+    if (!keyspace_variable_check(tool)) {
+        return TOOL_USAGE;
     }
     if (!is_word_of_topology(tool)) {
         return tool_wrong(tool, "unexpected '%s': use show, history, wait or abort",

@@ -16,6 +16,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/name.h"
 #include "base/wall_clock.h"
 #include "tools/columbactl/columbactl_data_keys.h"
 #include "tools/columbactl/columbactl_identities.h"
@@ -123,6 +124,19 @@ static bool limits_inherit(struct tool *tool, const char *path, uint64_t *days, 
     return true;
 }
 
+static bool takes_scope(enum certificate_kind kind)
+{
+    return kind == CERTIFICATE_SERVICE || kind == CERTIFICATE_USER || kind == CERTIFICATE_ISSUER;
+}
+
+/* The keyspace to limit the identity to; NULL: none. A rotation has a default of its own, the old
+ * certificate's, which a variable must not change under a running program. */
+static const char *scope_name(const struct tool *tool, enum certificate_kind kind, bool replaces)
+{
+    return tool->keyspace != NULL || replaces || !takes_scope(kind) ? tool->keyspace
+                                                                    : tool_keyspace(tool);
+}
+
 /* `replaces`: one who is there gets a new key, and without `days` for as long as before. */
 static enum tool_exit somebody_make(struct tool *tool, const struct keys *keys,
                                     enum certificate_kind kind, const char *name, uint64_t days,
@@ -145,7 +159,12 @@ static enum tool_exit somebody_make(struct tool *tool, const struct keys *keys,
         identity_wipe(&signer);
         return TOOL_FAILED;
     }
-    uint64_t scope = tool->keyspace == NULL ? 0 : certificate_scope(slice_of_text(tool->keyspace));
+    const char *keyspace = scope_name(tool, kind, replaces);
+    uint64_t scope = keyspace == NULL ? 0 : certificate_scope(slice_of_text(keyspace));
+    if (keyspace != NULL && tool->keyspace == NULL) {
+        tool_warn(tool, "limiting the identity to keyspace %s, which COLUMBA_KEYSPACE names",
+                  keyspace);
+    }
     if (replaces && !limits_inherit(tool, path, &days, &scope)) {
         identity_wipe(&signer);
         return TOOL_FAILED;
@@ -177,11 +196,19 @@ static enum tool_exit somebody_make(struct tool *tool, const struct keys *keys,
 
 /* ---- the command ---- */
 
+/* Names become files. Users are people, and may have a space in theirs. */
+static bool name_is_file(const char *name, enum certificate_kind kind)
+{
+    return *name != '\0' && *name != '.' && strpbrk(name, "/\n") == NULL &&
+           (kind == CERTIFICATE_USER || strpbrk(name, " \t") == NULL);
+}
+
 /* The identity may be in use far from here; but mostly a name that nobody here has is mistyped. */
 static void stranger_warn(struct tool *tool, const struct keys *keys, enum certificate_kind kind)
 {
     char path[PATH_MAX];
-    if (identity_file_path(tool, keys->directory, tool->arguments[2], certificate_kind_name(kind),
+    if (name_is_file(tool->arguments[2], kind) &&
+        identity_file_path(tool, keys->directory, tool->arguments[2], certificate_kind_name(kind),
                            path) &&
         access(path, F_OK) != 0) {
         tool_say(tool, "%s does not exist: check the name. It was revoked anyway", path);
@@ -242,13 +269,6 @@ static enum tool_exit somebody_revoke(struct tool *tool, const struct keys *keys
     return path_print(tool, path);
 }
 
-/* Names become files. Users are people, and may have a space in theirs. */
-static bool name_is_file(const char *name, enum certificate_kind kind)
-{
-    return *name != '\0' && *name != '.' && strpbrk(name, "/\n") == NULL &&
-           (kind == CERTIFICATE_USER || strpbrk(name, " \t") == NULL);
-}
-
 static enum tool_exit cluster_rotate(struct tool *tool, const struct keys *keys)
 {
     uint64_t days;
@@ -258,12 +278,6 @@ static enum tool_exit cluster_rotate(struct tool *tool, const struct keys *keys)
     }
     uint64_t now = wall_clock_ms();
     return rotate_run(tool, keys->directory, now, days == 0 ? 0 : now + days * DAY_MS);
-}
-
-static bool takes_scope(const char *word)
-{
-    const enum certificate_kind kind = certificate_kind_find(slice_of_text(word));
-    return kind == CERTIFICATE_SERVICE || kind == CERTIFICATE_USER || kind == CERTIFICATE_ISSUER;
 }
 
 /* One that would do nothing, though somebody relies on it; NULL: none. */
@@ -279,8 +293,12 @@ static const char *option_astray(const struct tool *tool, const struct keys *key
         return "--days and --signer apply only when creating an identity";
     }
     if (tool->keyspace != NULL &&
-        (!has_name || revokes || !takes_scope(tool->arguments[rotates ? 1 : 0]))) {
+        (!has_name || revokes ||
+         !takes_scope(certificate_kind_find(slice_of_text(tool->arguments[rotates ? 1 : 0]))))) {
         return "--keyspace applies only when creating a service, user or issuer";
+    }
+    if (tool->keyspace != NULL && tool->keyspace[0] == '\0') {
+        return "--keyspace is empty: name the keyspace to limit the identity to";
     }
     return keys->key != NULL && !has_name ? "--key applies only to a named identity" : NULL;
 }
@@ -320,18 +338,22 @@ static enum tool_exit keys_make(struct tool *tool, const struct keys *keys)
                           "issuer, monitor, backup) nor init, list, data, rotate or revoke",
                           tool->arguments[place]);
     }
-    if (tool->argument_count != place + 2 || !name_is_file(tool->arguments[place + 1], kind)) {
+    const char *name = tool->argument_count == place + 2 ? tool->arguments[place + 1] : "";
+    /* Tokens and gateways certify users under any name, without a file. */
+    const bool revokes_user =
+        revokes && kind == CERTIFICATE_USER && name_problem(slice_of_text(name)) == NULL;
+    if (!revokes_user && !name_is_file(name, kind)) {
         return tool_wrong(tool,
                           "expected one NAME without spaces or / that does not start with a dot");
     }
-    if (kind == CERTIFICATE_BACKUP && strchr(tool->arguments[place + 1], '.') != NULL) {
+    if (kind == CERTIFICATE_BACKUP && strchr(name, '.') != NULL) {
         return tool_wrong(tool, "the name of a backup identity cannot contain a dot");
     }
     if (keys->days != NULL && !tool_number(tool, "--days", keys->days, 1, DAYS_MAX, &days)) {
         return TOOL_USAGE;
     }
     return revokes ? somebody_revoke(tool, keys, kind)
-                   : somebody_make(tool, keys, kind, tool->arguments[place + 1], days, rotates);
+                   : somebody_make(tool, keys, kind, name, days, rotates);
 }
 
 enum tool_exit keys_run(struct tool *tool, int argc, const char **argv)

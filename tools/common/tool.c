@@ -50,6 +50,11 @@ static bool options_fill(struct tool *tool, struct columba_options *options,
 {
     const char *contact = tool->contact ? tool->contact : getenv("COLUMBA_CONTACT");
     const char *name = tool->contact ? "--contact" : "COLUMBA_CONTACT";
+    /* An unset variable in a script must not turn an order on the node of this machine. */
+    if (tool->is_administrator && tool->contact && !tool->contact[0]) {
+        *out_exit = tool_wrong(tool, "--contact is empty: name a node, or omit the option");
+        return false;
+    }
     if (contact && contact[0] &&
         !option_set(tool, options, name, columba_options_set_contacts(options, contact),
                     out_exit)) {

@@ -78,7 +78,7 @@ The keyspace of the environment counts where one is meant; to name one elsewhere
   {"replicas":[{"name":"a", "address":"a:7411"}, {"name":"b", "address":"b:7411"}]}
   $ COLUMBA_KEYSPACE=two ctl ring; COLUMBA_KEYSPACE=two ctl repair --detach | head -1
   ? ring two
-  ? repair
+  ? repair keyspace two
   $ briefly columbactl status --keyspace two
   [1] columbactl: --keyspace does not apply: this command is about the whole cluster
 
