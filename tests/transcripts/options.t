@@ -7,7 +7,7 @@ The help lists each command with what it does, and then the options of all.
   $ columba --version; columba ping --version
   columba *.*.* (glob)
   columba *.*.* (glob)
-  $ command columba --help >help; head -n 9 help | grep .; tail -n 19 help | grep .
+  $ command columba --help >help; head -n 9 help | grep .; tail -n 20 help | grep .
   usage: columba [OPTION...] COMMAND [ARGUMENT...]
   Messages:
     send             send a message
@@ -27,7 +27,8 @@ The help lists each command with what it does, and then the options of all.
     --jwt-file FILE           log in there with the JWT in FILE (default: the text
                               of $COLUMBA_JWT)
     --ca-file FILE            trust these PEM certificates for the gateway
-    --format text|json        json prints one object on standard output
+    --format text|json|csv    json prints one object; csv prints a listing as a
+                              table
     --timeout MS              time limit per request, including retries (default
                               10000)
     --version                 print the version
@@ -175,7 +176,7 @@ Wrong usage ends with 1, and says what would be right.
   !        columba --help lists commands and options
   [1]
   $ columba --format yaml ping
-  ! columba: --format must be text or json, not 'yaml'
+  ! columba: --format must be text, json or csv, not 'yaml'
   !        columba --help lists commands and options
   [1]
 

@@ -63,6 +63,20 @@ static const char more[] =
     "messages shows whether it is being sent, stored, or read by all. Unsent messages are kept "
     "when you quit and sent the next time.";
 
+static const struct tool_listing listings[] = {
+    {"conversation", "bans", "bans"},
+    {"conversation", "list", "conversations"},
+    {"conversation", "members", "members"},
+    {"devices", NULL, "devices"},
+    {"files", "list", "files"},
+    {"history", NULL, "messages"},
+    {"inbox", NULL, "conversations"},
+    {"list", "conversations", "conversations"},
+    {"list", "users", "users"},
+    {"row", "scan", "rows"},
+    {.command = NULL},
+};
+
 int main(int argc, char **argv)
 {
     static const struct tool_manual manual = {
@@ -73,6 +87,7 @@ int main(int argc, char **argv)
                        "argument that starts with a dash.",
         .more = more,
     };
-    struct tool tool = {.program = "columba", .manual = &manual, .offers_gateway = true};
+    struct tool tool = {
+        .program = "columba", .manual = &manual, .listings = listings, .offers_gateway = true};
     return (int)tool_run(&tool, argc, (const char **)(void *)argv, command_table);
 }

@@ -15,6 +15,7 @@
 #include "tools/columbactl/columbactl_tables.h"
 #include "tools/columbactl/columbactl_tasks.h"
 #include "tools/columbactl/columbactl_topology.h"
+#include "tools/columbactl/nodetool.h"
 #include "tools/common/printable.h"
 #include "tools/common/tool.h"
 
@@ -104,6 +105,8 @@ static bool print_answer(struct tool *tool, const struct ctl_command *command, c
         json_int_t begun_ms = json_integer_value(json_object_get(answer, "begun_ms"));
         json_object_set_new(answer, "elapsed_ms",
                             json_integer(json_integer_value(ended_ms) - begun_ms));
+        tool_print_json(tool, json_incref(answer));
+    } else if (tool->is_csv) {
         tool_print_json(tool, json_incref(answer));
     } else if (tool->is_json) {
         printable_json(stdout, text);
@@ -466,6 +469,13 @@ enum tool_exit ctl_run(struct tool *tool, int argc, const char **argv)
     return result;
 }
 
+static const struct tool_listing listings[] = {
+    {"keys", "list", "identities"},
+    {"keyspace", "list", "keyspaces"},
+    {"status", NULL, "nodes"},
+    {.command = NULL},
+};
+
 int main(int argc, char **argv)
 {
     static const struct tool_manual manual = {
@@ -474,6 +484,10 @@ int main(int argc, char **argv)
         .description = "Inspects and administers a cluster through one of its nodes. \\-\\-format "
                        "json prints the node\\(aqs reply unchanged.",
     };
-    struct tool tool = {.program = "columbactl", .manual = &manual, .is_administrator = true};
+    struct tool tool = {.program = "columbactl",
+                        .manual = &manual,
+                        .listings = listings,
+                        .advise = nodetool_advice,
+                        .is_administrator = true};
     return (int)tool_run(&tool, argc, (const char **)(void *)argv, ctl_command_table);
 }

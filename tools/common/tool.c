@@ -191,7 +191,7 @@ enum tool_exit tool_run(struct tool *tool, int argc, const char **argv,
         }
     }
     tool_print_failure(tool, result);
-    if (fflush(stdout) != 0 || ferror(stdout)) {
+    if (fflush(stdout) != 0 || ferror(stdout) || tool->is_output_cut) {
         tool_say(tool, "cannot write to standard output");
         result = TOOL_FAILED;
     }

@@ -42,6 +42,13 @@ struct tool_secret {
     char text[1024];
 };
 
+/* A command that takes --format csv. */
+struct tool_listing {
+    const char *command; /* NULL: the end of the table */
+    const char *word;    /* its sub-command; NULL: it has at most one argument */
+    const char *member;  /* the list in its JSON result */
+};
+
 struct tool {
     const char *program;                             /* "columba" */
     const char *command;                             /* "history"; NULL before one was chosen */
@@ -49,6 +56,10 @@ struct tool {
     const struct tool_command *chosen;               /* the row of `command` */
     void (*visit)(const struct poptOption *options); /* see tool_options_visit */
     const struct tool_manual *manual;
+    const struct tool_listing *listings; /* NULL: the program has no --format csv */
+    const struct tool_listing *listing;  /* with is_csv, after tool_parse */
+    /* What to do in place of another program's command, or NULL. May be NULL itself. */
+    const char *(*advise)(const char *command);
     char *contact;
     char *keyspace;
     char *consistency;
@@ -64,7 +75,9 @@ struct tool {
     int show_version;
     int show_help;
     int show_manual;
-    bool is_json;
+    bool is_json;           /* the command hands its result to tool_print_json … */
+    bool is_csv;            /* … which prints its list as a table; messages are text */
+    bool is_output_cut;     /* for lack of memory */
     bool offers_gateway;    /* has --gateway and its companions */
     bool is_administrator;  /* asks columba_admin only … */
     bool is_about_keyspace; /* … and takes --keyspace all the same */
@@ -185,6 +198,14 @@ void tool_print_json(struct tool *tool, json_t *object);
 void tool_print_failure(struct tool *tool, enum tool_exit result);
 /* {"error": …} of what has failed; the caller owns it. */
 json_t *tool_failure_json(struct tool *tool);
+
+/* ---- --format csv: tool_csv.c ---- */
+
+/* Sets tool->listing. False, and said: the command is not a listing. */
+bool tool_csv_choose(struct tool *tool);
+/* `unnamed` is the heading of the member "", and of items that are not objects. An empty list
+ * prints nothing. */
+void tool_csv_print(struct tool *tool, const json_t *list, const char *unnamed);
 
 /* ---- help: tool_help.c, tool_manual.c ---- */
 

@@ -42,10 +42,15 @@ static void remember(struct tool *tool, const char *code, const char *text)
     tool->error = json_pack("{s:s, s:o}", "code", code, "text", tool_json_text(text));
 }
 
+static bool says_json(const struct tool *tool)
+{
+    return tool->is_json && !tool->is_csv;
+}
+
 static void say_text(struct tool *tool, const char *text)
 {
     progress_hide();
-    if (tool->is_json) {
+    if (says_json(tool)) {
         json_t *object =
             json_pack("{s:s, s:o}", "program", tool->program, "message", tool_json_text(text));
         tool_json_line(stderr, object);
@@ -88,7 +93,7 @@ enum tool_exit tool_wrong(struct tool *tool, const char *format, ...)
     say_text(tool, text);
     remember(tool, "USAGE", text);
     tool->was_misused = true;
-    if (!tool->is_json) {
+    if (!says_json(tool)) {
         if (tool->chosen) {
             tool_suggest_subcommand(tool);
             tool_help_usage(tool, stderr);
@@ -174,7 +179,14 @@ bool tool_wait(struct tool *tool, struct columba_future *future, const char *doi
 
 void tool_print_json(struct tool *tool, json_t *object)
 {
-    tool_json_line(stdout, object);
+    if (tool->listing == NULL) {
+        tool_json_line(stdout, object);
+    } else {
+        tool_csv_print(tool, json_object_get(object, tool->listing->member), "name");
+        if (json_is_true(json_object_get(object, "more"))) {
+            tool_warn(tool, "there are more: raise --limit to list them");
+        }
+    }
     json_decref(object);
     tool->has_printed = true;
 }
@@ -189,7 +201,7 @@ json_t *tool_failure_json(struct tool *tool)
 
 void tool_print_failure(struct tool *tool, enum tool_exit result)
 {
-    if (tool->is_json && !tool->has_printed && result != TOOL_DONE) {
+    if (says_json(tool) && !tool->has_printed && result != TOOL_DONE) {
         tool_print_json(tool, tool_failure_json(tool));
     }
 }

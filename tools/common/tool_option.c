@@ -39,7 +39,9 @@ void tool_global_options(struct tool *tool, struct poptOption *out_table)
         {"ca-file", 0, POPT_ARG_STRING, &tool->ca_file, 0,
          "trust these PEM certificates for the gateway", "FILE"},
         {"format", 0, POPT_ARG_STRING, &tool->format, 0,
-         "json prints one object on standard output", "text|json"},
+         tool->listings ? "json prints one object; csv prints a listing as a table"
+                        : "json prints one object on standard output",
+         tool->listings ? "text|json|csv" : "text|json"},
         {"timeout", 0, POPT_ARG_STRING, &tool->timeout, 0,
          "time limit per request, including retries (default 10000)", "MS"},
         {"version", 0, POPT_ARG_NONE, &tool->show_version, 0, "print the version", NULL},
@@ -82,10 +84,12 @@ bool tool_number(struct tool *tool, const char *option, const char *text, uint64
 static enum tool_exit check_values(struct tool *tool)
 {
     uint64_t timeout_ms = 0;
-    tool->is_json |= tool->format && strcmp(tool->format, "json") == 0;
+    tool->is_csv = tool->listings && tool->format && strcmp(tool->format, "csv") == 0;
+    tool->is_json |= tool->is_csv || (tool->format && strcmp(tool->format, "json") == 0);
     tool->is_json &= !tool->format || strcmp(tool->format, "text") != 0;
     if (tool->format && !tool->is_json && strcmp(tool->format, "text") != 0) {
-        return tool_wrong(tool, "--format must be text or json, not '%s'", tool->format);
+        return tool_wrong(tool, "--format must be %s, not '%s'",
+                          tool->listings ? "text, json or csv" : "text or json", tool->format);
     }
     if (tool->timeout &&
         !tool_number(tool, "--timeout", tool->timeout, 1, TIMEOUT_MAX_MS, &timeout_ms)) {
@@ -150,6 +154,38 @@ static enum tool_exit read_options(struct tool *tool, poptContext context,
     return check_values(tool);
 }
 
+static bool is_own_word(const struct tool *tool, const char *word)
+{
+    char name[TOOL_NAME_BYTES];
+    for (const char *at = NULL;
+         tool->chosen && tool_subcommand_next(tool->chosen->usage, &at, name);) {
+        if (strcmp(name, word) == 0) {
+            return true;
+        }
+    }
+    for (size_t i = 0; tool->commands && tool->commands[i].name; i++) {
+        if (strcmp(tool->commands[i].name, word) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* For nodetool, -h names the host. A script must not take the help for the command's
+ * success. False: said. */
+static bool help_check(struct tool *tool, int argc, const char **argv)
+{
+    for (int i = 1; tool->show_help && i + 1 < argc; i++) {
+        const char *word = argv[i + 1];
+        if (strcmp(argv[i], "-h") == 0 && word[0] != '-' && !is_own_word(tool, word)) {
+            tool_wrong(tool, "-h prints the help and takes no value; to name a node, use %s %s",
+                       tool->is_administrator ? "--contact or --node" : "--contact", word);
+            return false;
+        }
+    }
+    return true;
+}
+
 static void repeat_warn(void *tool, const char *name)
 {
     tool_warn(tool, REPEATED_OPTION_WARNING, name);
@@ -177,6 +213,8 @@ enum tool_exit tool_parse_globals(struct tool *tool, int argc, const char **argv
     *out_argc = 0;
     if (result != TOOL_DONE) {
         /* said */
+    } else if (!help_check(tool, argc, argv)) {
+        result = TOOL_USAGE;
     } else if (tool->show_version) {
         print_version(tool);
     } else if (tool->show_help) {
@@ -204,7 +242,10 @@ const struct tool_command *tool_find_command(struct tool *tool, const char *name
         }
         suggestion_offer(&suggestion, commands[i].name);
     }
-    if (suggestion.name[0]) {
+    const char *advice = tool->advise ? tool->advise(name) : NULL;
+    if (advice) {
+        tool_wrong(tool, "there is no command '%s'; %s", name, advice);
+    } else if (suggestion.name[0]) {
         tool_wrong(tool, "there is no command '%s'; did you mean '%s'?", name, suggestion.name);
     } else {
         tool_wrong(tool, "there is no command '%s'", name);
@@ -271,6 +312,10 @@ bool tool_parse(struct tool *tool, int argc, const char **argv, const struct pop
     if (*out_exit != TOOL_DONE) {
         return false;
     }
+    if (!help_check(tool, argc, argv)) {
+        *out_exit = TOOL_USAGE;
+        return false;
+    }
     if (tool->show_version) {
         print_version(tool);
         return false;
@@ -281,5 +326,6 @@ bool tool_parse(struct tool *tool, int argc, const char **argv, const struct pop
     }
     repeated_options_find(argc, argv, table, 0, repeat_warn, tool);
     *out_exit = TOOL_USAGE;
-    return check_arguments(tool, arguments_min, arguments_max);
+    return check_arguments(tool, arguments_min, arguments_max) &&
+           (!tool->is_csv || tool_csv_choose(tool));
 }

@@ -373,11 +373,11 @@ static void scan_print(const struct row_tool *row, const struct scan *scan)
     } else {
         json_object_set_new(object, "next", json_null());
     }
-    if (row->tool->is_json) {
+    if (row->tool->is_json && !row->tool->is_csv) {
         tool_print_json(row->tool, object);
         return;
     }
-    row_print_table(row->tool, scan->rows);
+    (row->tool->is_csv ? row_print_csv : row_print_table)(row->tool, scan->rows);
     if (scan->more) {
         continuation_say(row, &scan->next);
     }

@@ -183,3 +183,56 @@ void row_print_table(struct tool *tool, const json_t *rows)
     }
     json_decref(names);
 }
+
+/* ---- CSV ---- */
+
+static json_t *cell_of(const json_t *object, const char *name, const char *hex_name)
+{
+    const char *hex = json_string_value(json_object_get(object, hex_name));
+    return hex ? json_sprintf("0x%s", hex) : json_incref(json_object_get(object, name));
+}
+
+/* False: no memory. */
+static bool cell_add(json_t *line, const json_t *column)
+{
+    const char *name = json_string_value(json_object_get(column, "name"));
+    const char *rule = json_string_value(json_object_get(column, "rule"));
+    json_t *number = json_object_get(column, "number");
+    json_t *value = number ? json_incref(number) : cell_of(column, "text", "text_hex");
+    json_t *before = json_object_get(line, name);
+    if (json_is_array(before)) {
+        return json_array_append_new(before, value) == 0;
+    }
+    if (before) {
+        value = json_pack("[O, o]", before, value);
+    } else if (rule && strcmp(rule, row_rule_name(COLUMBA_RULE_SET)) == 0) {
+        value = json_pack("[o]", value);
+    }
+    return json_object_set_new(line, name, value) == 0;
+}
+
+/* The key is the member "", which no column can be. NULL: no memory. */
+static json_t *line_of(const json_t *row)
+{
+    const json_t *columns = json_object_get(row, "columns");
+    json_t *line = json_pack("{s:o}", "", cell_of(row, "row", "row_hex"));
+    for (size_t i = 0; line && i < json_array_size(columns); i++) {
+        if (!cell_add(line, json_array_get(columns, i))) {
+            json_decref(line);
+            return NULL;
+        }
+    }
+    return line;
+}
+
+void row_print_csv(struct tool *tool, const json_t *rows)
+{
+    json_t *lines = json_array();
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        if (json_array_append_new(lines, line_of(json_array_get(rows, i))) != 0) {
+            tool->is_output_cut = true;
+        }
+    }
+    tool_csv_print(tool, lines, "ROW");
+    json_decref(lines);
+}

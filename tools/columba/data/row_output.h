@@ -25,5 +25,7 @@ void row_key_add(json_t *object, const char *name, const void *key, size_t size)
 json_t *row_json(const struct columba_row *row);
 /* Of objects of row_json. That columns are left out is said. */
 void row_print_table(struct tool *tool, const json_t *rows);
+/* The same as CSV, with all columns. Several values under one name are a JSON array. */
+void row_print_csv(struct tool *tool, const json_t *rows);
 
 #endif
