@@ -7,7 +7,7 @@ The help lists each command with what it does, and then the options of all.
   $ columba --version; columba ping --version
   columba *.*.* (glob)
   columba *.*.* (glob)
-  $ command columba --help >help; head -n 9 help | grep .; tail -n 19 help | grep .
+  $ command columba --help >help; head -n 9 help | grep .; tail -n 20 help | grep .
   usage: columba [OPTION...] COMMAND [ARGUMENT...]
   Messages:
     send             send a message
@@ -27,7 +27,8 @@ The help lists each command with what it does, and then the options of all.
     --jwt-file FILE           log in there with the JWT in FILE (default: the text
                               of $COLUMBA_JWT)
     --ca-file FILE            trust these PEM certificates for the gateway
-    --format text|json        json prints one object on standard output
+    --format text|json|csv    json prints one object; csv prints a listing as a
+                              table
     --timeout MS              time limit per request, including retries (default
                               10000)
     --version                 print the version
@@ -175,7 +176,7 @@ Wrong usage ends with 1, and says what would be right.
   !        columba --help lists commands and options
   [1]
   $ columba --format yaml ping
-  ! columba: --format must be text or json, not 'yaml'
+  ! columba: --format must be text, json or csv, not 'yaml'
   !        columba --help lists commands and options
   [1]
 
@@ -284,6 +285,22 @@ What `columbactl` does is about the whole cluster, unless the command is one of 
   [1]
   $ COLUMBA_KEYSPACE=$long quietly columbactl status
   $ quietly columbactl ring --keyspace chat
+
+The variable never lets a command take something from keyspaces that it does not name.
+
+  $ COLUMBA_KEYSPACE=staging misused columbactl alter replication dc1=1
+  ! columbactl: COLUMBA_KEYSPACE does not apply: this command is about the whole cluster; unset the variable, or use 'columbactl keyspace alter staging'
+  $ COLUMBA_KEYSPACE=staging misused columbactl hints truncate
+  ! columbactl: COLUMBA_KEYSPACE does not apply: this command drops the hints of all keyspaces; unset the variable
+
+An empty value, as of an unset variable, does not select a default for what cannot be undone.
+
+  $ misused columbactl erase user nobody --yes --keyspace ''
+  ! columbactl: --keyspace is empty: name the keyspace to erase from
+  $ misused columbactl backup --to '' --keep 1
+  ! columbactl: --to is empty: omit it to prune backup_directory
+  $ misused columbactl status --contact ''
+  ! columbactl: --contact is empty: name a node, or omit the option
 
 Output that is lost is a failure, however much it was.
 

@@ -15,6 +15,7 @@
 #include "tools/columbactl/columbactl_tables.h"
 #include "tools/columbactl/columbactl_tasks.h"
 #include "tools/columbactl/columbactl_topology.h"
+#include "tools/columbactl/nodetool.h"
 #include "tools/common/printable.h"
 #include "tools/common/tool.h"
 
@@ -104,6 +105,8 @@ static bool print_answer(struct tool *tool, const struct ctl_command *command, c
         json_int_t begun_ms = json_integer_value(json_object_get(answer, "begun_ms"));
         json_object_set_new(answer, "elapsed_ms",
                             json_integer(json_integer_value(ended_ms) - begun_ms));
+        tool_print_json(tool, json_incref(answer));
+    } else if (tool->is_csv) {
         tool_print_json(tool, json_incref(answer));
     } else if (tool->is_json) {
         printable_json(stdout, text);
@@ -295,16 +298,40 @@ static void endpoints_take(struct tool *tool, const char **arguments)
     }
 }
 
-/* One keyspace is repaired only if it was named here. */
 static void repair_take(struct tool *tool, const char **arguments)
 {
-    if (tool->keyspace && tool->argument_count == 0) {
-        tool->is_about_keyspace = true;
-        arguments[0] = "keyspace";
-        arguments[1] = tool->keyspace;
-        tool->arguments = arguments;
-        tool->argument_count = 2;
+    const char *keyspace = tool->keyspace ? tool->keyspace : tool_keyspace(tool);
+    if (keyspace == NULL || tool->argument_count > 0) {
+        return;
     }
+    if (tool->keyspace == NULL) {
+        tool_warn(tool, "repairing only keyspace %s, which COLUMBA_KEYSPACE names", keyspace);
+    }
+    tool->is_about_keyspace = true;
+    arguments[0] = "keyspace";
+    arguments[1] = keyspace;
+    tool->arguments = arguments;
+    tool->argument_count = 2;
+}
+
+/* Other commands for the whole cluster ignore the variable, so that it can stay exported. These
+ * would take copies or guarantees from keyspaces that it does not name. False: said. */
+static bool keyspace_variable_check(struct tool *tool)
+{
+    const char *keyspace = tool->keyspace ? NULL : tool_keyspace(tool);
+    if (keyspace != NULL && strcmp(tool->command, "alter") == 0) {
+        tool_wrong(tool,
+                   "COLUMBA_KEYSPACE does not apply: this command is about the whole cluster; "
+                   "unset the variable, or use 'columbactl keyspace alter %s'",
+                   keyspace);
+        return false;
+    }
+    if (keyspace != NULL && is_asked(tool, "hints", "truncate")) {
+        tool_wrong(tool, "COLUMBA_KEYSPACE does not apply: this command drops the hints of all "
+                         "keyspaces; unset the variable");
+        return false;
+    }
+    return true;
 }
 
 struct given {
@@ -338,6 +365,9 @@ static enum tool_exit run_parsed(struct tool *tool, const struct ctl_command *co
     if (command->show == show_endpoints || command->show == show_ring ||
         command->show == show_ring_ranges) {
         endpoints_take(tool, arguments);
+    }
+    if (!keyspace_variable_check(tool)) {
+        return TOOL_USAGE;
     }
     if (!is_word_of_topology(tool)) {
         return tool_wrong(tool, "unexpected '%s': use show, history, wait or abort",
@@ -439,6 +469,13 @@ enum tool_exit ctl_run(struct tool *tool, int argc, const char **argv)
     return result;
 }
 
+static const struct tool_listing listings[] = {
+    {"keys", "list", "identities"},
+    {"keyspace", "list", "keyspaces"},
+    {"status", NULL, "nodes"},
+    {.command = NULL},
+};
+
 int main(int argc, char **argv)
 {
     static const struct tool_manual manual = {
@@ -447,6 +484,10 @@ int main(int argc, char **argv)
         .description = "Inspects and administers a cluster through one of its nodes. \\-\\-format "
                        "json prints the node\\(aqs reply unchanged.",
     };
-    struct tool tool = {.program = "columbactl", .manual = &manual, .is_administrator = true};
+    struct tool tool = {.program = "columbactl",
+                        .manual = &manual,
+                        .listings = listings,
+                        .advise = nodetool_advice,
+                        .is_administrator = true};
     return (int)tool_run(&tool, argc, (const char **)(void *)argv, ctl_command_table);
 }
