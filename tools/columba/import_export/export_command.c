@@ -41,7 +41,8 @@ struct export
     struct tool *tool;
     const char *reader; /* NULL: whoever the identity is */
     FILE *out;
-    int is_full;           /* --all */
+    bool owes_left_line; /* the reader has left this conversation, whose line is not written yet */
+    int is_full;         /* --all */
     char beside[PATH_MAX]; /* where it is written until it is whole; empty: in its place */
     struct file_export files;
     uint64_t messages;
@@ -57,6 +58,17 @@ static void write_line(struct export *export, json_t *object)
 {
     tool_json_line(export->out, object);
     json_decref(object);
+}
+
+/* Without members or messages, the line would make an import create an empty conversation. */
+static void write_left_line(struct export *export, const char *name)
+{
+    if (export->owes_left_line) {
+        export->owes_left_line = false;
+        export->conversations++;
+        write_line(export, json_pack("{s:s, s:[], s:b}", "conversation", name, "members",
+                                     "members_are_all", true));
+    }
 }
 
 /* Only where the conversation's retention ends the message before its own TTL does. */
@@ -99,6 +111,7 @@ static void write_message(struct export *export, const char *conversation,
     command_add_media_url(object, message);
     envelope_add_json(object, message->envelope);
     add_retention(object, message);
+    write_left_line(export, conversation);
     write_line(export, object);
     if (export->reader && strcmp(export->reader, message->from) == 0) {
         file_export_note(&export->files, message->media_url, message->from, conversation,
@@ -160,9 +173,8 @@ static json_t *with_settings(json_t *object, const struct columba_conversation *
 static bool write_conversation(struct export *export, const char *name)
 {
     struct tool *tool = export->tool;
-    if (reader_has_left(export, name)) {
-        write_line(export, json_pack("{s:s, s:[], s:b}", "conversation", name, "members",
-                                     "members_are_all", true));
+    export->owes_left_line = reader_has_left(export, name);
+    if (export->owes_left_line) {
         return true;
     }
     struct columba_future *got = columba_conversation_get(tool->client, name, NULL);
@@ -175,6 +187,7 @@ static bool write_conversation(struct export *export, const char *name)
                                    command_time_json(conversation->created_at_ms), "members",
                                    members, "members_are_all", true);
         write_line(export, with_settings(object, conversation));
+        export->conversations++;
         export->from_joining += conversation->history == COLUMBA_HISTORY_FROM_JOINING;
     }
     json_decref(members);
@@ -226,11 +239,13 @@ static bool export_one(struct export *export, size_t named, const char *name)
     if (is_named(export, named, name)) {
         return true;
     }
-    if (!write_conversation(export, name) || !write_messages(export, name)) {
+    if (!write_conversation(export, name)) {
         return false;
     }
-    export->conversations++;
-    return true;
+    if (named < export->tool->argument_count) {
+        write_left_line(export, name);
+    }
+    return write_messages(export, name);
 }
 
 static enum tool_exit finish(struct export *export, bool is_good)
