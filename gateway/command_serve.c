@@ -257,7 +257,7 @@ static void login_options_add(struct option_table *table, struct serve_options *
          "repeat it to rotate keys",
          "FILE"},
         {"jwt-algorithm", 0, POPT_ARG_STRING, &options->files.algorithm, 0,
-         "HS256 (default), RS256, ES256 or EdDSA", "NAME"},
+         "HS256 (default), RS256, ES256, ES384 or EdDSA", "NAME"},
         {"jwt-audience", 0, POPT_ARG_ARGV, &options->rules.audiences, 0,
          "audience that tokens must name (default " AUDIENCE_DEFAULT
          "); repeat it to accept several",

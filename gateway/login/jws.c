@@ -8,7 +8,6 @@
 #include "gateway/codec/surrogates.h"
 
 #define BASE64URL sodium_base64_VARIANT_URLSAFE_NO_PADDING
-#define P256_BYTES 32u
 #define PEM_BEGIN "-----BEGIN"
 /* Holds a certificate with the largest RSA key. */
 #define DER_MAX_BYTES 8192U
@@ -30,6 +29,8 @@ static const struct jws_algorithm algorithms[] = {
      "RS256 needs an RSA public key of 2048 to 8192 bits in PEM (BEGIN PUBLIC KEY)"},
     {"ES256", GNUTLS_PK_ECDSA, GNUTLS_SIGN_ECDSA_SHA256, 256, 256,
      "ES256 needs a P-256 public key in PEM (BEGIN PUBLIC KEY)"},
+    {"ES384", GNUTLS_PK_ECDSA, GNUTLS_SIGN_ECDSA_SHA384, 384, 384,
+     "ES384 needs a P-384 public key in PEM (BEGIN PUBLIC KEY)"},
     {"EdDSA", GNUTLS_PK_EDDSA_ED25519, GNUTLS_SIGN_EDDSA_ED25519, 256, 256,
      "EdDSA needs an Ed25519 public key in PEM (BEGIN PUBLIC KEY)"},
 };
@@ -226,18 +227,19 @@ static void mac_compute(const struct jws_key *key, struct slice input, uint8_t *
 }
 
 /* JWS concatenates R and S, where GnuTLS expects DER. */
-static bool ecdsa_verify(const struct jws_key *key, const gnutls_datum_t *input,
-                         struct slice signature)
+static bool ecdsa_verify(const struct jws_key *key, const struct jws_algorithm *algorithm,
+                         const gnutls_datum_t *input, struct slice signature)
 {
-    if (signature.size != 2 * P256_BYTES) {
+    const size_t number_bytes = algorithm->bits_max / 8;
+    if (signature.size != 2 * number_bytes) {
         return false;
     }
-    const gnutls_datum_t r = datum_of(signature.data, P256_BYTES);
-    const gnutls_datum_t s = datum_of(signature.data + P256_BYTES, P256_BYTES);
+    const gnutls_datum_t r = datum_of(signature.data, number_bytes);
+    const gnutls_datum_t s = datum_of(signature.data + number_bytes, number_bytes);
     gnutls_datum_t der = {0};
     const bool is_valid =
         gnutls_encode_rs_value(&der, &r, &s) == 0 &&
-        gnutls_pubkey_verify_data2(key->public_key, GNUTLS_SIGN_ECDSA_SHA256, 0, input, &der) >= 0;
+        gnutls_pubkey_verify_data2(key->public_key, algorithm->signature, 0, input, &der) >= 0;
     gnutls_free(der.data);
     return is_valid;
 }
@@ -253,7 +255,7 @@ static bool key_verify(const struct jws_key *key, const struct jws_algorithm *al
     const gnutls_datum_t data = datum_of(input.data, input.size);
     const gnutls_datum_t raw = datum_of(signature.data, signature.size);
     return algorithm->key_type == GNUTLS_PK_ECDSA
-               ? ecdsa_verify(key, &data, signature)
+               ? ecdsa_verify(key, algorithm, &data, signature)
                : gnutls_pubkey_verify_data2(key->public_key, algorithm->signature, 0, &data,
                                             &raw) >= 0;
 }
@@ -339,7 +341,7 @@ static bool header_check(const struct jws_keys *keys, const struct jws_set *set,
     const bool is_of_files = keys->count > 0 && algorithm == keys->algorithm;
     if (!is_of_files && (set == NULL || !is_public(algorithm))) {
         return status_fail(status, STATUS_UNAUTHENTICATED, "the token's algorithm must be %s",
-                           set == NULL ? keys->algorithm->name : "RS256, ES256 or EdDSA");
+                           set == NULL ? keys->algorithm->name : "RS256, ES256, ES384 or EdDSA");
     }
     return json_object_get(header, "crit") == NULL ||
            status_fail(status, STATUS_UNAUTHENTICATED, "the token's crit header is not supported");

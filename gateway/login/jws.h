@@ -1,6 +1,6 @@
 /*
- * JSON Web Signatures in compact form (RFC 7515), with HS256, RS256, ES256 (RFC 7518) and EdDSA
- * (RFC 8037). The configuration chooses algorithm and keys; a token's header only selects
+ * JSON Web Signatures in compact form (RFC 7515), with HS256, RS256, ES256, ES384 (RFC 7518) and
+ * EdDSA (RFC 8037). The configuration chooses algorithm and keys; a token's header only selects
  * among them.
  *
  * The primitives are libsodium's and GnuTLS's. Debian 12's libjwt is not used, because it compares

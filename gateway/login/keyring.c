@@ -68,7 +68,8 @@ static bool jwt_load(struct keyring *keyring, const struct key_files *files)
     const char *algorithm = files->algorithm != NULL ? files->algorithm : "HS256";
     if (!jws_keys_init(&keyring->jwt, algorithm)) {
         return fail(keyring, TOOL_USAGE,
-                    "--jwt-algorithm must be HS256, RS256, ES256 or EdDSA, not '%s'", algorithm);
+                    "--jwt-algorithm must be HS256, RS256, ES256, ES384 or EdDSA, not '%s'",
+                    algorithm);
     }
     if (files->has_provider && files->jwt == NULL) {
         return files->algorithm == NULL ||

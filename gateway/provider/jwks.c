@@ -53,10 +53,13 @@ static const char *key_import(const json_t *jwk, gnutls_pubkey_t key)
         gnutls_pubkey_import_rsa_raw(key, &a.datum, &b.datum) == 0) {
         return "RS256";
     }
-    if (member_is(jwk, "kty", "EC") && member_is(jwk, "crv", "P-256") &&
+    const bool is_p384 = member_is(jwk, "crv", "P-384");
+    const gnutls_ecc_curve_t curve =
+        is_p384 ? GNUTLS_ECC_CURVE_SECP384R1 : GNUTLS_ECC_CURVE_SECP256R1;
+    if (member_is(jwk, "kty", "EC") && (is_p384 || member_is(jwk, "crv", "P-256")) &&
         number_read(jwk, "x", &a) && number_read(jwk, "y", &b) &&
-        gnutls_pubkey_import_ecc_raw(key, GNUTLS_ECC_CURVE_SECP256R1, &a.datum, &b.datum) == 0) {
-        return "ES256";
+        gnutls_pubkey_import_ecc_raw(key, curve, &a.datum, &b.datum) == 0) {
+        return is_p384 ? "ES384" : "ES256";
     }
     if (member_is(jwk, "kty", "OKP") && member_is(jwk, "crv", "Ed25519") &&
         number_read(jwk, "x", &a) &&

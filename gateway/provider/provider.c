@@ -9,7 +9,7 @@
 
 /* Anyone can send tokens with unknown keys, and must not flood the provider through us. */
 #define PAUSE_MS 2000U
-#define NO_KEYS "no signing key for RS256 (2048 bits or more), ES256 or EdDSA"
+#define NO_KEYS "no signing key for RS256 (2048 bits or more), ES256, ES384 or EdDSA"
 
 static void on_due(uv_timer_t *timer);
 

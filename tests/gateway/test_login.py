@@ -113,6 +113,7 @@ class Login(Case):
         for algorithm, generate in {
             "RS256": lambda: rsa.generate_private_key(65537, 2048),
             "ES256": lambda: ec.generate_private_key(ec.SECP256R1()),
+            "ES384": lambda: ec.generate_private_key(ec.SECP384R1()),
             "EdDSA": ed25519.Ed25519PrivateKey.generate,
         }.items():
             old, new = generate(), generate()

@@ -44,6 +44,7 @@ class Key:
         self.private = {
             "RS256": lambda: rsa.generate_private_key(65537, bits),
             "ES256": lambda: ec.derive_private_key(7, ec.SECP256R1()),
+            "ES384": lambda: ec.derive_private_key(7, ec.SECP384R1()),
             "EdDSA": ed25519.Ed25519PrivateKey.generate,
         }[algorithm]()
 
@@ -180,7 +181,7 @@ class KeySets(Case):
         return server
 
     def test_only_sound_signing_keys_count(self) -> None:
-        good = [Key("RS256"), Key("ES256"), Key()]
+        good = [Key("RS256"), Key("ES256"), Key(), Key("ES384")]
         bad = [Key("RS256", 1024), Key(), Key(), Key(), Key()]
         secret = {"kty": "oct", "kid": "s", "k": base64url_encode(b"s" * 32).decode()}
         server = self.serve(bad[0].jwk(), bad[1].jwk(use="enc"), bad[2].jwk(key_ops=["encrypt"]),

@@ -96,7 +96,7 @@ for (const [name, metadata, options, expected] of [
   });
 }
 
-for (const [alg, offered] of [["ES256", ["ES256"]], ["EdDSA", ["ES384", "EdDSA"]], ["RS256", ["ES256", "RS256"]]]) {
+for (const [alg, offered] of [["ES256", ["ES256"]], ["ES384", ["ES384"]], ["EdDSA", ["ES384", "EdDSA"]], ["RS256", ["ES256", "RS256"]]]) {
   test(`an ID token in ${alg} is accepted from a provider that offers ${offered}`, async (t) => {
     const { publicKey, privateKey } = await generateKeyPair(alg);
     const post = await withProvider(t, { id_token_signing_alg_values_supported: offered }, [], {

@@ -30,7 +30,7 @@ function refreshParameters(metadata: IssuerMetadata, chosen: Provider): Authoriz
 /** openid-client accepts one algorithm. These are the gateway's, and OpenID Connect makes the first the default. */
 function signingAlgorithm(metadata: IssuerMetadata): string {
   const offered = [metadata.id_token_signing_alg_values_supported].flat();
-  return ["RS256", "ES256", "EdDSA"].find((algorithm) => offered.includes(algorithm)) ?? "RS256";
+  return ["RS256", "ES256", "EdDSA", "ES384"].find((algorithm) => offered.includes(algorithm)) ?? "RS256";
 }
 
 async function discoverClient({ issuer, clientId, clientSecret }: Provider): Promise<Client> {
