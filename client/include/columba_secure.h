@@ -139,7 +139,7 @@ COLUMBA_API struct columba_future *columba_secure_send(struct columba_secure *se
  * taken back. columba_future_change has the change's id. Deletions are signed, also those
  * only_for_me; devices accept the sender's and an admin's. Edits and reactions are refused by them
  * if the message is plain. A member who joined after the message cannot decrypt its edits or
- * reactions. */
+ * reactions; WRONG_KEY: there is such a member, and this device lacks the message's key. */
 COLUMBA_API struct columba_future *columba_secure_edit(struct columba_secure *secure,
                                                        const struct columba_message_edit *edit,
                                                        const struct columba_call *call);

@@ -111,7 +111,8 @@ struct columba_store_new {
     const char *user;   /* whose conversations */
     const char *device; /* a name, of one of this user's devices; one file each */
     /* Read along while another process has it open: nothing is fetched, sent or changed
-     * (INVALID). The file must be there (NOT_FOUND); `device` may be NULL. */
+     * (INVALID). The file must be there (NOT_FOUND); `device` may be NULL. `secure` only gets the
+     * keys of the stored messages, for their edits and reactions. */
     bool is_read_only;
     /* Keep no words for columba_store_search. A file keeps to what it was made with. */
     bool is_unsearchable;

@@ -542,6 +542,7 @@ enum row_origin {
     ROW_OF_NODES, /* as the nodes have it */
     ROW_OPENED,   /* what it has of text, edit and reactions this device has opened; of a deletion:
                       the sender's device has signed it */
+    ROW_WRAPPED,  /* `edited` is the wrap of an edit or a reaction (wrap.h), with its proof */
     ROW_REFUSED   /* nothing in it is to be believed */
 };
 /* Of an event of a page that is done: its message as the nodes have it, or opened, which lives as
@@ -575,6 +576,8 @@ bool secure_has_group(const struct columba_secure *secure, const struct id *conv
 bool secure_has_used_group(const struct columba_secure *secure, const struct id *conversation);
 /* Both may be NULL. */
 void secure_set_policy(struct columba_secure *secure, struct text_policy *policy);
+/* For a read-only store, of which only proof_find is used. It yields to a store that writes. */
+void secure_lend_proofs(struct columba_secure *secure, struct text_policy *policy, bool is_lent);
 /* A new session in the place of the device's, which goes on behind a cursor, and belongs to the
  * device. NULL, and the reason. */
 struct columba_session *secure_session_begin(struct columba_secure *secure, struct slice cursor,

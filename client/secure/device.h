@@ -170,10 +170,10 @@ struct task {
     /* message_read: OK, or why there is no text. That is no error of the task. */
     enum columba_error problem;
     const char *problem_text;
-    bool was_taken;  /* … the application has had it, and has confirmed that */
-    bool is_copy;    /* … it was accepted under another id: moves.c */
-    bool lacks_wrap; /* a change was sent that a newcomer could decrypt: wrap.c */
-    bool is_proven;  /* deletion_read, hiding_read: a device that may has signed it */
+    struct slice wrap; /* … a change that lacks the secret of its message: wrap.c */
+    bool was_taken;    /* … the application has had it, and has confirmed that */
+    bool is_copy;      /* … it was accepted under another id: moves.c */
+    bool is_proven;    /* deletion_read, hiding_read: a device that may has signed it */
     /* Whether a device that is not in the group may join it by an external commit. */
     enum { JOIN_FORBIDDEN, JOIN_ALLOWED, JOIN_IN_PROGRESS } join;
     bool needs_no_group; /* it changes the members of a plain conversation */

@@ -167,12 +167,6 @@ static void job_done(struct task *task, const struct columba_error_info *error)
     if (error->code == COLUMBA_ERROR_OK) {
         left_out_log(job);
     }
-    if (error->code == COLUMBA_ERROR_OK && task->lacks_wrap) {
-        library_log(
-            job->secure->client, COLUMBA_LOG_WARNING,
-            "a member who joined after the message can decrypt this edit or reaction, because this "
-            "device lacks the message's key");
-    }
     if (!admission_ask(job, error)) {
         job_end(job, error);
     }

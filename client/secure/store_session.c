@@ -59,6 +59,13 @@ void secure_set_policy(struct columba_secure *secure, struct text_policy *policy
     }
 }
 
+void secure_lend_proofs(struct columba_secure *secure, struct text_policy *policy, bool is_lent)
+{
+    if (secure != NULL && secure->device->policy == (is_lent ? NULL : policy)) {
+        secure->device->policy = is_lent ? policy : NULL;
+    }
+}
+
 struct columba_session *secure_session_begin(struct columba_secure *secure, struct slice cursor,
                                              struct columba_error_info *out_error)
 {

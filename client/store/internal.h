@@ -201,6 +201,7 @@ struct columba_store {
     bool leaves_plain;
     bool trusts_plain;
     struct text_policy text_policy;
+    struct columba_secure *borrower; /* of a read-only store's proofs; `secure` is then NULL */
     char *path;
     char *user;
     char *device;

@@ -115,7 +115,8 @@ static struct columba_store *store_make(struct columba_client *client,
         return NULL;
     }
     store->client = client;
-    store->secure = open->secure;
+    store->secure = open->is_read_only ? NULL : open->secure;
+    store->borrower = open->is_read_only ? open->secure : NULL;
     store->leaves_plain = open->leaves_plain;
     store->trusts_plain = (open->flags & COLUMBA_STORE_TRUSTS_PLAIN) != 0;
     store->lock = -1;
@@ -159,11 +160,11 @@ static void store_free(struct columba_store *store)
 
 static void work_begin(struct columba_store *store)
 {
+    encryption_begin(store);
     if (!store->is_read_only) {
         archive_begin(store->archive);
         scrub_begin(&store->scrub, store->client, &store->database);
         trim_begin(store);
-        encryption_begin(store);
         titles_begin(store);
         inbox_begin(store);
         follower_begin(store);
@@ -186,11 +187,11 @@ static void work_end(struct columba_store *store)
         blocked_end(store);
         undecided_end(store);
         titles_end(store);
-        encryption_end(store);
         scrub_end(&store->scrub);
         trim_end(store);
         archive_end(store->archive);
     }
+    encryption_end(store);
 }
 
 /* Another process may change all that the parts have read from the file. */
@@ -264,10 +265,8 @@ static bool arguments_check(const struct columba_client *client,
         error_fill(out_error, ERR_INVALID, "a store needs a path, a user and a device");
         return false;
     }
-    if (open->secure != NULL &&
-        (open->is_read_only || !secure_is_of(open->secure, client, open->user, open->device))) {
-        error_fill(out_error, ERR_INVALID,
-                   "the keys belong to another user or device, or the store is read-only");
+    if (open->secure != NULL && !secure_is_of(open->secure, client, open->user, open->device)) {
+        error_fill(out_error, ERR_INVALID, "the keys belong to another user or device");
         return false;
     }
     if (open->secure != NULL && secure_is_sealed(open->secure) && open->store_key == NULL &&
@@ -317,7 +316,7 @@ struct columba_store *columba_store_open(struct columba_client *client,
                             slice_of(seed, sizeof(seed)));
         }
         sodium_memzero(seed, sizeof(seed));
-        secure_retain(store->secure);
+        secure_retain(open.secure);
         store->held =
             (struct held_file){.release = store_release, .take = store_take, .bind = store_bind};
         list_append(&client->held_files, &store->held.link);
@@ -342,7 +341,7 @@ void columba_store_close(struct columba_store *store)
         return;
     }
     struct columba_client *client = store->client;
-    struct columba_secure *secure = store->secure;
+    struct columba_secure *secure = store->is_read_only ? store->borrower : store->secure;
     if (!store->held.is_released) {
         work_end(store);
     }

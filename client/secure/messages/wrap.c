@@ -192,10 +192,12 @@ struct slice wrap_task_seal(struct device *device)
     if (device->is_over) {
         return slice_of(NULL, 0);
     }
-    /* Under any other key, an acknowledged change would be lost for all who may read it. */
-    task->lacks_wrap = !has_secret;
+    /* Unwrapped, the newcomer would read the change. Under any other key, nobody would. */
     if (!has_secret) {
-        return task->body;
+        task_fail(device, ERR_WRONG_KEY,
+                  "a member who joined after the message could read this change, because this "
+                  "device lacks the message's key: use another device, or send a new message");
+        return slice_of(NULL, 0);
     }
     struct wrap_key key = {.change = id_in(&task->change)};
     key_derive(secret, task->kind, &device->conversation, &message, &key);
@@ -235,6 +237,7 @@ bool wrap_task_open(struct device *device)
     if (error != COLUMBA_OK) {
         task->problem = error;
         task->problem_text = "this device lacks the key that came with the changed message";
+        task->wrap = task->body;
         task->body = slice_of(NULL, 0);
         return true;
     }

@@ -47,10 +47,10 @@ struct wrapped_change {
 enum columba_error wrap_open(struct wrapped_change *change, const uint8_t *secret,
                              struct arena *arena);
 
-/* The wrap of the task's change, in the task's memory, or the change itself if the device lacks the
- * message's secret. Empty: the task has failed. */
+/* The wrap of the task's change, in the task's memory. Empty: the task has failed, with
+ * ERR_WRONG_KEY if the device lacks the message's secret. */
 struct slice wrap_task_seal(struct device *device);
-/* Opens the task's wrapped change, or sets its problem. False: the task has failed. */
+/* Opens the task's wrapped change, or sets its problem and its wrap. False: the task has failed. */
 bool wrap_task_open(struct device *device);
 
 #endif

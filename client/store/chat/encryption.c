@@ -294,9 +294,11 @@ void encryption_begin(struct columba_store *store)
                                               .learn = guard_learn,
                                               .proof_find = guard_proof_find};
     secure_set_policy(store->secure, &store->text_policy);
+    secure_lend_proofs(store->borrower, &store->text_policy, true);
 }
 
 void encryption_end(struct columba_store *store)
 {
     secure_set_policy(store->secure, NULL);
+    secure_lend_proofs(store->borrower, &store->text_policy, false);
 }

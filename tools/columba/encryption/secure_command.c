@@ -355,9 +355,14 @@ static enum tool_exit action_run(struct tool *tool, struct secure_options *optio
     } else if (secure && action->run != secure_reset_run) {
         command_is_linked(tool, secure, options->device, ADVISE_LINKING);
     }
+    struct columba_store *store = NULL;
+    if (is_done && (action->run_so == edit_run || action->run == secure_react_run)) {
+        store = command_lending_store(tool, secure, options->device, options->keys);
+    }
     if (is_done) {
         is_done = action->run ? action->run(tool, secure) : action->run_so(tool, secure, options);
     }
+    columba_store_close(store);
     columba_secure_close(secure);
     return is_done ? TOOL_DONE : TOOL_FAILED;
 }

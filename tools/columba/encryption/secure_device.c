@@ -74,3 +74,30 @@ struct columba_secure *command_secure(struct tool *tool, const char *user, const
     free(path);
     return secure;
 }
+
+/* NULL: such keys have no store. */
+static char *store_path_of(const char *keys)
+{
+    const char *suffix = strrchr(keys, '.');
+    return suffix && strcmp(suffix, ".keys") == 0 ? strndup(keys, (size_t)(suffix - keys)) : NULL;
+}
+
+struct columba_store *command_lending_store(struct tool *tool, struct columba_secure *secure,
+                                            const char *device, const char *keys)
+{
+    const char *user = tool->arguments[1];
+    const char *name = device ? device : tool_device(tool, SECURE_DEVICE_DEFAULT);
+    char *path = keys ? store_path_of(keys) : command_store_path(tool, user, name, false);
+    if (!path) {
+        return NULL;
+    }
+    struct columba_error_info error;
+    const struct columba_store_new open = {
+        .path = path, .user = user, .device = name, .is_read_only = true, .secure = secure};
+    struct columba_store *store = store_secret_open(tool, &open, &error);
+    if (!store && error.code != COLUMBA_ERROR_NOT_FOUND) {
+        tool_say_error(tool, "going on without the device store", &error);
+    }
+    free(path);
+    return store;
+}

@@ -12,6 +12,11 @@
 struct columba_secure *command_secure(struct tool *tool, const char *user, const char *device,
                                       const char *keys);
 
+/* The store beside these keys, read-only, which lends them the keys of its messages. NULL: there is
+ * none, or it does not open, which is said. */
+struct columba_store *command_lending_store(struct tool *tool, struct columba_secure *secure,
+                                            const char *device, const char *keys);
+
 enum link_advice {
     ADVISE_LINKING,       /* how another device lets this one in */
     ADVISE_ANOTHER_DEVICE /* for what only a linked device does: how to act as one */

@@ -22,18 +22,19 @@ static void assert_hidden_from_carl(size_t number)
     assert_string_equal(refusals_of(carl), "00000000");
 }
 
-/* The device knows that carl is new, but lacks the message's secret. Bob must not lose the edit. */
-static void assert_edited_without_wrap(struct device *device, size_t number)
+/* The device knows that carl is new, but lacks the message's secret. Nothing leaves it. */
+static void assert_edit_rejected(struct device *device, size_t number)
 {
     struct doing doing = {.task = {.kind = TEXT_EDIT,
                                    .message = sents[number].id,
                                    .change = next_id(device->user),
                                    .body = content_of(device->user, "corrected")}};
+    const size_t count = sent_count;
     all_read(device);
     doing_begin(device, &doing, message_send);
     doing_end(device, &doing);
-    assert_true(doing.task.lacks_wrap);
-    assert_string_equal(hear(bob, sent_count - 1), "corrected");
+    assert_int_equal(sent_count, count);
+    assert_non_null(strstr(doing.said, "lacks the message's key"));
 }
 
 static void file_change(struct device *device, const char *sql)
@@ -181,13 +182,13 @@ static void a_device_that_came_after_the_newcomer_uses_the_join_times(void **sta
     members_joined_ms[member_find("carl")] = columba_message_id_unix_ms(&sents[earlier].id) + 1;
     const size_t later = say(ann, "later");
     struct device *laptop = linked(ann, "laptop");
-    assert_edited_without_wrap(laptop, earlier);
+    assert_edit_rejected(laptop, earlier);
     assert_string_equal(hear(carl, amend(laptop, TEXT_EDIT, later, "edited")), "edited");
     device_close(laptop);
 }
 
 /* The nodes of these tests say that everybody has always been a member. */
-static void a_message_in_a_key_file_of_format_15_can_be_edited(void **state)
+static void a_message_in_a_key_file_of_format_15_is_protected(void **state)
 {
     (void)state;
     const size_t earlier = say(ann, "earlier");
@@ -200,7 +201,7 @@ static void a_message_in_a_key_file_of_format_15_can_be_edited(void **state)
     clock_stops(ann);
     still_s = columba_message_id_unix_ms(&sents[earlier].id) / 1000;
     assert_string_equal(change(ann, members_add, "carl"), "");
-    assert_edited_without_wrap(ann, earlier);
+    assert_edit_rejected(ann, earlier);
 }
 
 int test_secure_audience(void)
@@ -215,7 +216,7 @@ int test_secure_audience(void)
         TEST(a_new_device_of_a_reader_reads_and_makes_changes),
         TEST(a_reader_who_replaces_all_devices_is_no_newcomer),
         TEST(a_device_that_came_after_the_newcomer_uses_the_join_times),
-        TEST(a_message_in_a_key_file_of_format_15_can_be_edited),
+        TEST(a_message_in_a_key_file_of_format_15_is_protected),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

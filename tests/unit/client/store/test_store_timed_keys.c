@@ -281,10 +281,11 @@ static void a_conversation_that_is_not_here_yet_is_shown_as_encrypted(void **sta
     columba_list_destroy(list);
     struct columba_store_new along = world.open;
     along.is_read_only = true;
-    struct columba_error_info error = {.code = COLUMBA_ERROR_OK};
-    assert_null(columba_store_open(client, &along, &error)); /* who reads along has no keys */
-    assert_true(error.code == COLUMBA_ERROR_INVALID &&
-                strstr(error.text, "the store is read-only") != NULL);
+    struct columba_store *reader = columba_store_open(client, &along, NULL);
+    assert_non_null(reader);
+    ENDS(columba_archive_sync(reader, NULL), INVALID); /* who reads along has no keys */
+    columba_store_close(reader);
+    assert_ptr_equal(world.open.secure->device->policy, &store->text_policy);
 }
 
 static void an_encrypted_message_leaves_whichever_transaction_fails_once(void **state)
