@@ -19,6 +19,8 @@ const HISTORY_ATTEMPTS = 40;
 // There is no backup, another device has deleted it, or an earlier release has stopped it.
 const NO_BACKUP = ["NOT_FOUND", "WRONG_KEY", "NOT_ALLOWED"];
 const KEY_EXPOSED = "A device that was removed may have kept the recovery key. If it was lost or stolen, replace the key.";
+const OLD_COPY = "This browser was restored from an old copy and may lack messages. Enter your recovery key before you replace it. " +
+  "If that key is gone, replacing the key twice ends this warning.";
 const WRONG_CODE = "That code is wrong. Check the name and the digits.";
 const WRONG_RECOVERY_KEY = "That recovery key does not fit any backup of yours.";
 const RECOVERY_ERRORS = { INVALID: WRONG_RECOVERY_KEY, WRONG_KEY: WRONG_RECOVERY_KEY, NOT_FOUND: WRONG_RECOVERY_KEY };
@@ -107,6 +109,7 @@ export function backupProblem({ exists, current, error }: Status["archive"]): st
   if (error?.code === "WRONG_KEY") return "The backup has stopped, because another device has deleted it or replaced its key.";
   if (error?.code === "NOT_ALLOWED") return "The backup has stopped, because a device was removed. Make a new one.";
   if (error?.code === "CORRUPT") return "Some messages in the backup cannot be read. Replace the key to make a new one.";
+  if (error?.code === "OLDER_COPY") return OLD_COPY;
   return error && !error.retryable ? `The backup has a problem. ${explain(error)}` : undefined;
 }
 

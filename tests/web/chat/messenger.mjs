@@ -37,6 +37,16 @@ async function toggle(name, isOn) {
   await tab.mentions(`[name=${name}][aria-checked=${isOn}]`, "");
 }
 
+/** Begins to sign out, and declines. */
+async function signOutQuestion(at) {
+  await at.page.evaluate(() => Object.assign(window, { question: undefined, confirm: (text) => !(window.question = text) }));
+  await at.click("#devices");
+  await at.click("#sign-out");
+  const question = await at.page.waitForFunction(() => window.question);
+  await at.click("#close");
+  return question.jsonValue();
+}
+
 /** The messages on the screen, each with its distance from the top. */
 const inView = (at = tab) => at.page.$eval(".scroller", (box) => [...box.querySelectorAll(".bubble")]
   .map((row) => ({ text: row.querySelector(".text").textContent, top: row.offsetTop - box.scrollTop }))
@@ -465,5 +475,18 @@ await runSteps(browser, {
     await second.type("dialog [name=key]", `${key}\n`);
     await second.mentions("#backup-state", "up to date");
     await second.shows("#back-up", ["Replace the key"]);
+    await second.shows("#backup-warning", []);
+    await second.click("#close");
+    assert.doesNotMatch(await signOutQuestion(second), /lost/);
+
+    await (await friend("ann")).deleteArchive({ recoveryKey: key });
+    await second.page.reload();
+    await second.mentions("#backup-warning", "The backup has stopped");
+    await second.audit("stopped-backup");
+    assert.match(await signOutQuestion(second), /The backup has stopped.*will be lost/);
+    await second.click("#backup-warning button");
+    await second.click("#back-up");
+    await second.mentions("#backup-state", "up to date");
+    await second.shows("#backup-warning", []);
   },
 });
