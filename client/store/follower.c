@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "client/calls/places.h"
 #include "client/runtime/session_catch_up.h"
+#include "client/store/archive/opened.h"
 #include "client/store/chat/chat.h"
 #include "client/store/follower.h"
 
@@ -106,6 +107,27 @@ static bool was_sent_by_user(const struct columba_store *store,
                : slice_equal(row->deleted_sender, slice_of_text(store->user));
 }
 
+/* Puts the event's row into the file. False: that has changed no message at once. */
+static bool row_keep(struct columba_store *store, const struct columba_session_event *event,
+                     const struct message_history_row *row, enum row_origin origin)
+{
+    const bool is_reaction = event->type == COLUMBA_SESSION_REACTION;
+    const struct wrapped_change change = {
+        .kind = is_reaction ? TEXT_REACTION : TEXT_EDIT,
+        .conversation = id_in(&event->conversation),
+        .message = row->message,
+        .sender = slice_of_text(is_reaction ? event->by : event->message.from),
+        .body = row->edited,
+        .proof = row->edit_proof};
+    if (origin == ROW_WRAPPED) {
+        return opened_change_put(store, &change, row->edit_number);
+    }
+    if (origin == ROW_OPENED && is_reaction) {
+        opened_reaction_forget(&store->database, &change);
+    }
+    return post_put(store, &change.conversation, row, origin);
+}
+
 static void message_keep(struct columba_store *store, const struct columba_future *future,
                          const struct columba_session_event *event)
 {
@@ -116,8 +138,7 @@ static void message_keep(struct columba_store *store, const struct columba_futur
         change_told(&store->database, &change);
     }
     const bool has_row = session_row(future, event, &row);
-    bool is_news =
-        has_row && post_put(store, &conversation, &row, session_row_origin(future, event));
+    bool is_news = has_row && row_keep(store, event, &row, session_row_origin(future, event));
     if (event->type == COLUMBA_SESSION_DELETED) {
         event_report(store, event, RACE_UNREAD);
     } else if (event->type != COLUMBA_SESSION_MESSAGE && has_row && !row.is_undecided) {

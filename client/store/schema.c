@@ -168,6 +168,18 @@ static const char *const migrations[] = {
            " UNIQUE (conversation, epoch));"
            /* successor.c */
            "ALTER TABLE owner ADD COLUMN predecessor BLOB;"
+           /* opened.h */
+           "CREATE TABLE wrapped (conversation BLOB NOT NULL, id BLOB NOT NULL,"
+           " sender BLOB NOT NULL, kind INTEGER NOT NULL, edit_number INTEGER NOT NULL,"
+           " body BLOB NOT NULL, proof BLOB NOT NULL,"
+           " UNIQUE (conversation, id, sender, kind, edit_number));"
+           /* revision.c */
+           "ALTER TABLE archive ADD COLUMN has_news INTEGER NOT NULL DEFAULT 0;"
+           "ALTER TABLE archive ADD COLUMN revision INTEGER NOT NULL DEFAULT 0;"
+           /* old_copy.c */
+           "ALTER TABLE owner ADD COLUMN unrecovered BLOB;"
+           "ALTER TABLE owner ADD COLUMN has_unfilled_gap INTEGER NOT NULL DEFAULT 0;"
+           "CREATE INDEX message_unopened ON message (number) WHERE form = 1 AND incoming;"
            /* In format 12, a ciphertext with an opened reaction has the form of a text. */
            "UPDATE owner SET has_forms = 0",
 };

@@ -200,7 +200,9 @@ static bool configuration_print(FILE *out)
 #define ADVICE_WIPED "Restore the node's directory, or start the node once with `--rebuild`."
 #define ADVICE_UNTRUSTED "Check that both identities are from this cluster, current and unrevoked."
 #define ADVICE_UNKNOWN_KEYSPACE "Check the name with `columbactl keyspace list`."
-#define ADVICE_OLDER_COPY "Restore the current directory, or empty it and start with `--rebuild`."
+#define ADVICE_OLDER_COPY                                                                          \
+    "Restore the current directory, or empty it and start with `--rebuild`. For an archive's "     \
+    "status, see [Archives](library/archives.md#a-device-restored-from-an-old-copy)."
 #define ADVICE_REJECTED "Show the error's text, which is the backend's reason."
 #define ADVICE_SUSPENDED "Keep the device's data, and try again later."
 #define ADVICE_TOO_LATE "Send the message with a new id, or make a new call."

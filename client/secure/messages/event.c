@@ -270,7 +270,14 @@ static bool event_fail(struct columba_future *page, struct columba_session_event
     const char *why = call_copy(page, slice_of_text(task->problem_text));
     event_refuse(page, event, why);
     event->message.problem = (enum columba_error_code)task->problem;
-    return why != NULL;
+    if (why == NULL || task->wrap.size == 0) {
+        return why != NULL;
+    }
+    const struct message_history_row wrapped = {.message = id_in(&task->message),
+                                                .edited = task->wrap,
+                                                .edit_proof = task->proof,
+                                                .edit_number = event->message.edit_number};
+    return session_row_set(page, event, ROW_WRAPPED, &wrapped);
 }
 
 /* The device has checked one name; nothing else that the nodes say of who has done it counts. */

@@ -81,17 +81,21 @@ void escrow_restart(struct database *database)
 enum columba_error escrow_origin_read(struct device *device, enum escrow_origin *out_origin)
 {
     struct database *database = &device->database;
-    enum escrow_origin origin = ESCROW_ORIGINAL;
     database_begin(database, DATABASE_READ);
-    if (database_number(database, "SELECT was_restored FROM owner") != 0) {
-        const uint64_t count = database_number(database, "SELECT 1 FROM snapshots WHERE owner = 0");
-        origin = count > 0 ? ESCROW_RESTARTED : ESCROW_RESTARTING;
-    }
+    const uint64_t origin = database_number(database, "SELECT was_restored FROM owner");
     const enum columba_error error = database_end(database);
     if (error == COLUMBA_OK) {
-        *out_origin = origin;
+        *out_origin = origin < ESCROW_RESTARTED ? (enum escrow_origin)origin : ESCROW_RESTARTED;
     }
     return error;
+}
+
+enum columba_error escrow_restart_confirm(struct device *device)
+{
+    database_begin(&device->database, DATABASE_WRITE);
+    database_do(&device->database, "UPDATE owner SET was_restored = ?1",
+                VALUES(of_number(ESCROW_RESTARTED)));
+    return database_end(&device->database);
 }
 
 /* ---- writing one ---- */

@@ -28,6 +28,7 @@
 #define ESCROW_TABLE "mls history keys"
 #define ESCROW_COLUMN "1"
 #define ESCROW_ENTRY_KEY 'k'
+#define ESCROW_REVISION 'n'
 #define ESCROW_SNAPSHOT 's'
 
 struct snapshot_row {
@@ -53,13 +54,16 @@ bool escrow_is_complete(struct device *device);
  * until the device has written all snapshots again. */
 void escrow_restart(struct database *database);
 
+/* The key file's column `was_restored`. */
 enum escrow_origin {
     ESCROW_ORIGINAL,
-    ESCROW_RESTARTING, /* the key file is an old copy, and its snapshots are still missing */
+    ESCROW_RESTARTING, /* the key file is an old copy, and its store has yet to note that */
     ESCROW_RESTARTED,
 };
 
 enum columba_error escrow_origin_read(struct device *device, enum escrow_origin *out_origin);
+/* Once the store has durably noted ESCROW_RESTARTING. */
+enum columba_error escrow_restart_confirm(struct device *device);
 
 /* Inside a transaction. The saved key packages, as MLS vectors. */
 void escrow_packages_append(struct database *database, struct mls_buffer *out);

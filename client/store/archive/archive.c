@@ -10,6 +10,7 @@
 
 #include "client/secure/job.h"
 #include "client/store/archive/archive_key.h"
+#include "client/store/archive/opened.h"
 
 #define TABLE "mls history"
 #define FORMAT "2"
@@ -160,32 +161,6 @@ static void snapshots_renew(struct archive *archive)
     }
 }
 
-/* An old copy lacks what the device had saved, and must not save over it. With the recovery key,
- * it also opens what was sent for the secrets that it has lost. */
-static void copy_told(struct archive *archive, const struct columba_future *answer)
-{
-    (void)answer;
-    if (!run_origin_read(archive)) {
-        return;
-    }
-    if (archive->run.origin == ESCROW_RESTARTING) {
-        struct database *database = run_file_begin(archive, DATABASE_MAKE_SURE);
-        archive_file_load_again(database);
-        if (archive_keys_have_recovery(&archive->run.keys)) {
-            archive_file_recovery_set(database, RECOVERY_BEGUN);
-        }
-        if (!run_file_end(archive)) {
-            return;
-        }
-    }
-    run_next(archive);
-}
-
-static void copy_check(struct archive *archive)
-{
-    run_ask(archive, escrow_check(archive->store->secure, &archive->run.call), copy_told);
-}
-
 static void snapshots_delete(struct archive *archive)
 {
     const struct columba_row_range range = run_range(archive, ESCROW_TABLE);
@@ -324,6 +299,7 @@ static void foreign_loaded(struct archive *archive, struct slice next, uint64_t 
     }
     run->cursor_bytes = next.size;
     run->refused += refused;
+    database_do_once(&archive->store->database, "UPDATE archive SET has_news = 1");
 }
 
 static void page_told(struct archive *archive, const struct columba_future *answer)
@@ -337,6 +313,7 @@ static void page_told(struct archive *archive, const struct columba_future *answ
         const enum columba_error error = entry_take(archive, row, &entry);
         if (error == COLUMBA_OK) {
             archive_file_load(archive->store, &entry, archive->run.is_foreign, &archive->arena);
+            opened_changes_release(archive->store, &entry.conversation, &entry.row.message);
             loaded++;
         } else if (error == ERR_NO_MEMORY) {
             database_fail(database, error, error_text(error)); /* the page is asked for again */
@@ -466,14 +443,16 @@ static void save(struct archive *archive)
     }
 }
 
-#define OPENING key_read, key_follow, head_check, trust_check, copy_check, snapshots_add, load
-#define SAVING key_judge, successor_announce, entry_key_publish, head_raise, save
+#define LOADING snapshots_add, revision_check, load
+#define OPENING key_read, key_follow, head_check, trust_check, old_copy_check, LOADING
+#define SAVING key_judge, successor_announce, entry_key_publish, head_raise, save, revision_raise
+#define DELETING snapshots_delete, rows_delete, key_forget, run_done
 #define CREATING key_make, head_put, key_keep_new, run_done
 
-/* During a recovery, `steps` take the place of the run's remaining ones. */
-static void recovery_branch(struct archive *archive, const archive_step *steps)
+/* Ends a step and its transaction. If `is_taken`, `steps` replace the run's remaining ones. */
+static void branch(struct archive *archive, bool is_taken, const archive_step *steps)
 {
-    if (archive_file_state(run_file_begin(archive, DATABASE_READ)).recovery != RECOVERY_NONE) {
+    if (is_taken) {
         archive->run.steps = steps;
     }
     if (run_file_end(archive)) {
@@ -485,14 +464,40 @@ static void recovery_branch(struct archive *archive, const archive_step *steps)
 static void recovery_continue(struct archive *archive)
 {
     static const archive_step steps[] = {archive_recover, SAVING, snapshots_renew, run_done};
-    recovery_branch(archive, steps);
+    const struct archive_state state = archive_file_state(run_file_begin(archive, DATABASE_READ));
+    branch(archive, state.recovery != RECOVERY_NONE, steps);
 }
 
-/* A new archive ends the recovery, and only the old one's snapshots open what it still lacks. */
-static void recovery_finish(struct archive *archive)
+/* Likewise. The store's own runs take turns instead: archive_look. */
+static void gap_close(struct archive *archive)
 {
-    static const archive_step steps[] = {key_read, load, archive_recover, CREATING};
-    recovery_branch(archive, steps);
+    static const archive_step steps[] = {archive_catch_up, SAVING, recovery_continue,
+                                         snapshots_renew, run_done};
+    const bool has_gap = archive_file_last_checkpoint(run_file_begin(archive, DATABASE_READ)) > 0;
+    branch(archive, has_gap && archive->run.future != NULL, steps);
+}
+
+/* A new archive gets only what the store has, so the store first takes what it lacks of the old. */
+static void predecessor_drain(struct archive *archive)
+{
+    static const archive_step steps[] = {key_read, key_follow,      old_copy_check, revision_check,
+                                         load,     archive_recover, CREATING};
+    branch(archive, archive_file_state(run_file_begin(archive, DATABASE_READ)).has_key, steps);
+}
+
+/* The same before an old copy deletes its archive. */
+static void old_copy_load(struct archive *archive)
+{
+    (archive->run.origin == ESCROW_ORIGINAL ? run_next : load)(archive);
+}
+
+/* The caller has given the key that an old copy has lacked. */
+static void old_copy_merge(struct archive *archive)
+{
+    static const archive_step steps[] = {load, archive_recover_foreign, DELETING};
+    struct run *run = &archive->run;
+    run->is_foreign = old_copy_needs(run_file_begin(archive, DATABASE_READ), &run->keys);
+    branch(archive, run->is_foreign, steps);
 }
 
 /* The store keeps its own archive, and later saves there what the other one has added. */
@@ -506,23 +511,20 @@ static void merge_branch(struct archive *archive)
 }
 
 /* A key that is given takes the place of the first step. */
-static const archive_step creating[] = {recovery_finish, CREATING};
-static const archive_step joining[] = {key_take,    head_check,    shared_compare, key_keep,
-                                       trust_check, snapshots_add, load,           load_done};
+static const archive_step creating[] = {predecessor_drain, CREATING};
+static const archive_step joining[] = {key_take,    head_check, shared_compare, key_keep,
+                                       trust_check, LOADING,    load_done};
 static const archive_step recovering[] = {
-    NULL,        head_check, key_compare,   merge_branch, key_keep_to_recover,
-    trust_check, copy_check, snapshots_add, load,         archive_recover,
-    load_done};
-static const archive_step syncing[] = {OPENING, SAVING, recovery_continue, snapshots_renew,
-                                       run_done};
+    NULL,        head_check,     key_compare, merge_branch,    key_keep_to_recover,
+    trust_check, old_copy_check, LOADING,     archive_recover, load_done};
+static const archive_step syncing[] = {OPENING,           SAVING,          gap_close,
+                                       recovery_continue, snapshots_renew, run_done};
 static const archive_step sharing[] = {OPENING,         SAVING,   keys_fetch,
                                        entry_keys_give, key_give, run_done};
 static const archive_step catching_up[] = {archive_catch_up, run_done};
 static const archive_step forgetting[] = {key_read, recovery_key_erase, run_done};
-static const archive_step deleting[] = {key_read, snapshots_delete, rows_delete, key_forget,
-                                        run_done};
-static const archive_step deleting_by_key[] = {NULL,        rest_check, snapshots_delete,
-                                               rows_delete, key_forget, run_done};
+static const archive_step deleting[] = {key_read, old_copy_check, old_copy_load, DELETING};
+static const archive_step deleting_by_key[] = {NULL, rest_check, old_copy_merge, DELETING};
 
 /* ---- by itself ---- */
 
@@ -554,7 +556,7 @@ static void archive_look(struct alarm *alarm)
     }
     const uint64_t now_ms = library_now(store->client);
     const bool has_work =
-        state.has_key && (state.recovery != RECOVERY_NONE || has_successor ||
+        state.has_key && (state.recovery != RECOVERY_NONE || has_successor || state.has_news ||
                           now_ms >= archive->head_due_ms || !has_caught_up(store, &state));
     archive->has_tried_catch_up = has_gap && !(has_work && archive->has_tried_catch_up);
     if (archive->has_tried_catch_up) {
@@ -613,6 +615,10 @@ void archive_destroy(struct archive *archive)
 }
 
 /* ---- calls ---- */
+
+#define OLD_COPY_TEXT                                                                              \
+    "this device was restored from an old copy and may lack messages: enter the recovery key "     \
+    "that it had then, before that key's archive is deleted"
 
 static void caller_left(struct columba_future *future)
 {
@@ -724,8 +730,13 @@ void columba_archive_status_get(struct columba_store *store,
                                                   .is_recovering = state.recovery != RECOVERY_NONE,
                                                   .is_key_exposed = state.is_exposed};
     const bool has_gap = archive_file_last_checkpoint(database) > 0;
+    const bool lacks_messages = old_copy_lacks_messages(database) && state.has_key;
     if (database_end(database) != COLUMBA_OK) {
         error_fill(&out_status->error, database->error, "%s", database->text);
+    } else if (lacks_messages) {
+        if (out_status->error.code == COLUMBA_ERROR_OK && !state.is_loading) {
+            error_fill(&out_status->error, ERR_OLDER_COPY, "%s", OLD_COPY_TEXT);
+        }
     } else if (state.refused == 0 && !state.has_skipped && !has_gap) {
         out_status->is_current = has_caught_up(store, &state);
     } else if (state.has_skipped && out_status->error.code == COLUMBA_ERROR_OK) {

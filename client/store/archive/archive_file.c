@@ -11,7 +11,7 @@ struct archive_state archive_file_state(struct database *database)
     sqlite3_stmt *row = database_ask(database,
                                      "SELECT is_loading, cursor, loaded, refused,"
                                      " (SELECT max(number) FROM unsaved), recovery, length(key),"
-                                     " trust, is_exposed, has_skipped FROM archive",
+                                     " trust, is_exposed, has_skipped, has_news FROM archive",
                                      NO_VALUES);
     if (database_row(database, row)) {
         struct slice cursor = column_bytes(row, 1);
@@ -21,6 +21,7 @@ struct archive_state archive_file_state(struct database *database)
                                        .trust = (enum archive_trust)column_number(row, 7),
                                        .is_exposed = column_number(row, 8) != 0,
                                        .has_skipped = column_number(row, 9) != 0,
+                                       .has_news = column_number(row, 10) != 0,
                                        .is_loading = column_number(row, 0) != 0,
                                        .loaded = column_number(row, 2),
                                        .refused = column_number(row, 3),
@@ -191,11 +192,12 @@ void archive_file_load_again(struct database *database)
                      "UPDATE archive SET is_loading = 1, cursor = x'', loaded = 0, refused = 0");
 }
 
-static bool is_hidden(struct database *database, const struct archive_entry *entry)
+bool archive_file_is_hidden(struct database *database, const struct id *conversation,
+                            const struct id *message)
 {
     sqlite3_stmt *row = database_ask(
         database, "SELECT 1 FROM unsaved WHERE conversation = ?1 AND id = ?2 AND is_hidden",
-        VALUES(of_id(&entry->conversation), of_id(&entry->row.message)));
+        VALUES(of_id(conversation), of_id(message)));
     bool is = database_row(database, row);
     database_enough(row);
     return is;
@@ -208,7 +210,8 @@ void archive_file_load(struct columba_store *store, const struct archive_entry *
     struct database *database = &store->database;
     struct message_history_row here, merged = entry->row;
     struct post post;
-    if (post_is_waiting(&merged.message) || is_hidden(database, entry)) {
+    if (post_is_waiting(&merged.message) ||
+        archive_file_is_hidden(database, &entry->conversation, &merged.message)) {
         return;
     }
     if (clear_covers(database, &entry->conversation, &merged.message, true)) {

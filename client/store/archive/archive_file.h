@@ -26,6 +26,7 @@ struct archive_state {
     enum archive_trust trust;
     bool is_exposed;  /* a device was removed after the key was made */
     bool has_skipped; /* a message that was too large */
+    bool has_news;    /* revision.c */
     uint64_t recovery;
     bool is_loading;
     uint8_t cursor[2 * COLUMBA_ROW_KEY_MAX_BYTES];
@@ -64,6 +65,9 @@ bool archive_file_entry_key_next(struct database *database, uint64_t *number,
 void archive_file_load_begin(struct database *database);
 /* From the start in any case. */
 void archive_file_load_again(struct database *database);
+/* The user has deleted it for themselves, and the archive has yet to learn that. */
+bool archive_file_is_hidden(struct database *database, const struct id *conversation,
+                            const struct id *message);
 /* `is_foreign`: the entry is of another archive than the store's, which therefore may lack it. */
 void archive_file_load(struct columba_store *store, const struct archive_entry *entry,
                        bool is_foreign, struct arena *arena);

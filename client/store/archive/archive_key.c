@@ -121,16 +121,32 @@ bool escrow_apply(struct archive *archive,
     return error == COLUMBA_OK;
 }
 
+/* Inside a transaction, before the user deletes or replaces the store's archive. */
+static void archive_leave(struct database *database)
+{
+    struct archive_keys keys;
+    successor_prepare(database);
+    if (archive_file_keys(database, &keys) && !old_copy_needs(database, &keys)) {
+        old_copy_settle(database);
+    }
+    sodium_memzero(&keys, sizeof(keys));
+}
+
 /* A new archive is loaded like any other, which finds nothing. False: the run has failed. */
 static bool key_store(struct archive *archive, enum archive_trust trust, bool recovers)
 {
     struct database *database = run_file_begin(archive, DATABASE_MAKE_SURE);
+    const bool is_other = !archive_file_is_ours(database, &archive->run.keys);
+    const bool had_news = archive_file_state(database).has_news;
     if (trust == TRUST_GRANTED) {
-        successor_prepare(database);
-    } else if (!archive_file_is_ours(database, &archive->run.keys)) {
+        archive_leave(database);
+    } else if (is_other) {
         successor_cancel(database);
     }
     archive_file_adopt(database, &archive->run.keys);
+    if (is_other && (recovers || had_news)) { /* the store may bring another history */
+        database_do_once(database, "UPDATE archive SET has_news = EXISTS (SELECT 1 FROM unsaved)");
+    }
     archive_file_trust_raise(database, trust);
     archive_file_load_begin(database);
     if (recovers) {
@@ -182,7 +198,7 @@ void key_forget(struct archive *archive)
 {
     struct database *database = run_file_begin(archive, DATABASE_MAKE_SURE);
     if (archive_file_is_ours(database, &archive->run.keys)) {
-        successor_prepare(database);
+        archive_leave(database);
     }
     archive_file_forget(database, &archive->run.keys);
     if (run_file_end(archive)) {

@@ -294,8 +294,14 @@ static void single_round_end(struct archive *archive)
     struct database *database = run_file_begin(archive, DATABASE_WRITE);
     database_do(database, "DELETE FROM checkpoint WHERE number <= ?1",
                 VALUES(of_number(archive->run.round.last_checkpoint)));
+    if (archive->run.round.kind == ROUND_CATCH_UP) {
+        old_copy_note_gap(database);
+    } else if (old_copy_needs(database, &archive->run.keys)) {
+        old_copy_settle(database);
+    }
     archive_file_recovery_set(database, archive_file_state(database).recovery);
     if (run_file_end(archive)) {
+        run_round_clear(archive);
         run_next(archive);
     }
 }
@@ -313,9 +319,12 @@ static void round_end(struct archive *archive)
     }
     struct database *database = run_file_begin(archive, DATABASE_WRITE);
     uint64_t recovery = run->round.recovery;
+    if (old_copy_needs(database, &run->keys)) {
+        old_copy_settle(database);
+    }
     if (run->round.is_purge_deferred && archive->purge_retries < PURGE_RETRIES_MAX) {
         archive->purge_retries++;
-    } else if (run->round.is_last || !run->round.is_gathered) {
+    } else if (run->round.is_last || !run->round.has_lost_secrets) {
         archive->purge_retries = 0;
         recovery = RECOVERY_NONE;
     } else if (!run->devices.is_listed) {
@@ -445,8 +454,14 @@ static void snapshot_told(struct archive *archive, const struct columba_future *
     }
     if (!has_row) {
         deletion_ask(archive);
-    } else if (memcmp(row->device, own.data, own.size) == 0 &&
-               archive->run.origin == ESCROW_ORIGINAL) {
+        return;
+    }
+    const bool is_lost =
+        memcmp(row->device, own.data, own.size) != 0 || archive->run.origin != ESCROW_ORIGINAL;
+    round->has_lost_secrets |= is_lost;
+    /* The first round replays the device's own too: a gap of a library before 0.6 has no
+     * checkpoint. */
+    if (!is_lost && round->recovery > RECOVERY_BEGUN) {
         round->row = *row;
         device_skip(&round->row);
         snapshot_ask(archive);

@@ -2,13 +2,19 @@
 
 #include "client/secure/job.h"
 
+void run_round_clear(struct archive *archive)
+{
+    mls_buffer_clear(&archive->run.round.box);
+    mls_buffer_clear(&archive->run.round.packages);
+    sodium_memzero(&archive->run.round, sizeof(archive->run.round));
+}
+
 void run_drop(struct archive *archive)
 {
     for (size_t i = 0; i < archive->run.asking_count; i++) {
         columba_future_destroy(archive->run.asking[i]);
     }
-    mls_buffer_clear(&archive->run.round.box);
-    mls_buffer_clear(&archive->run.round.packages);
+    run_round_clear(archive);
     sodium_memzero(&archive->run, sizeof(archive->run));
     arena_clear(&archive->arena);
 }

@@ -48,6 +48,7 @@ struct recovery_round {
     struct columba_error_info error; /* of the last conversation that failed */
     struct missed_deletion deletion;
     bool is_gathered;
+    bool has_lost_secrets; /* a snapshot is of another device, or this one is an old copy */
     bool is_last;
     bool has_groups;   /* the device of `row` has */
     uint64_t recovery; /* archive_state.recovery, when it began */
@@ -95,6 +96,8 @@ struct archive {
     } run;
 };
 
+/* Between two rounds of one run. */
+void run_round_clear(struct archive *archive);
 void run_drop(struct archive *archive);
 void run_fail(struct archive *archive, enum columba_error code, const char *text);
 void run_done(struct archive *archive);
@@ -133,6 +136,26 @@ void archive_recover(struct archive *archive);
 void archive_recover_foreign(struct archive *archive);
 /* A step that needs no archive: decrypts what was sent to this device during its gaps. */
 void archive_catch_up(struct archive *archive);
+
+/* ---- old_copy.c ---- */
+
+/* A step, before anything is saved. Sets run.origin. */
+void old_copy_check(struct archive *archive);
+/* These four inside a transaction. Whether that archive has snapshots that are still needed. */
+bool old_copy_needs(struct database *database, const struct archive_keys *keys);
+/* They were replayed, or the user has given them up. */
+void old_copy_settle(struct database *database);
+/* At the end of a catch-up. */
+void old_copy_note_gap(struct database *database);
+/* Whether those snapshots may open messages that the store cannot read. */
+bool old_copy_lacks_messages(struct database *database);
+
+/* ---- revision.c ---- */
+
+/* A step before a load: begins that again if another device has saved news. */
+void revision_check(struct archive *archive);
+/* A step after a save: reports this device's news. */
+void revision_raise(struct archive *archive);
 
 /* ---- successor.c ---- */
 

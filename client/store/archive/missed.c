@@ -1,12 +1,11 @@
 #include "client/store/archive/missed.h"
 
-#include <sodium.h>
 #include <stdio.h>
 
 #include "base/assert.h"
 #include "base/bytes.h"
-#include "client/secure/messages/wrap.h"
-#include "client/store/row.h"
+#include "client/store/archive/archive_file.h"
+#include "client/store/archive/opened.h"
 #include "proto/content.h"
 
 /* A ratchet skips at most MLS_FORWARD_MAX keys. So a replay also decrypts one in so many of the
@@ -16,18 +15,6 @@
 static bool is_stepping_stone(const struct missed_position *position)
 {
     return position->kind == TEXT_MESSAGE && position->tag[0] % STEPPING_STONE_EACH == 0;
-}
-
-/* Into the store's scratch memory. False: the store does not have its text. */
-static bool opened_find(struct columba_store *store, const struct id *conversation,
-                        const struct id *message, struct message_history_row *out_row)
-{
-    struct post post;
-    if (!post_find(store, conversation, message, &post) ||
-        !post_row(store, &post, &store->scratch, out_row)) {
-        return false;
-    }
-    return post.is_sealed && row_is_opened(out_row);
 }
 
 /* ---- noting ---- */
@@ -187,7 +174,7 @@ static bool missed_next(struct replay *replay, uint64_t first_epoch)
     return missed->error == COLUMBA_OK && replay->sealed.size > 0;
 }
 
-/* As for a message that a session brings: event.c has the reasons for this and the next. */
+/* As for a message that a session brings: event.c has the reason. */
 static uint32_t lifetime_of(const struct missed *missed)
 {
     const uint32_t sealed_s = missed->replay.retention_s;
@@ -196,87 +183,47 @@ static uint32_t lifetime_of(const struct missed *missed)
                                                                          : sealed_s;
 }
 
-static struct slice text_of(const struct missed *missed)
+static void message_keep(struct missed *missed, const struct message_history_row *here)
 {
-    const struct slice text = missed->replay.text;
-    if (content_of(text).type != CONTENT_TYPE_SYSTEM) {
-        return text;
-    }
-    uint8_t *copy = arena_allocate(missed->replay.arena, text.size);
-    if (copy == NULL) {
-        database_fail(&missed->store->database, ERR_NO_MEMORY, error_text(ERR_NO_MEMORY));
-        return text;
-    }
-    memcpy(copy, text.data, text.size);
-    copy[CONTENT_TYPE_AT] = CONTENT_TYPE_TEXT;
-    return slice_of(copy, text.size);
-}
-
-/* Puts a wrapped change's content in its place. False: it stays wrapped. */
-static bool change_unwrap(struct missed *missed, struct slice message_proof)
-{
-    struct replay *replay = &missed->replay;
-    struct wrapped_change change = {.kind = replay->kind,
-                                    .conversation = replay->conversation,
-                                    .message = replay->message,
-                                    .sender = slice_of_text(replay->sender),
-                                    .body = replay->text,
-                                    .proof = replay->proof};
-    uint8_t secret[WRAP_KEY_BYTES];
-    if (!wrap_secret_derive(message_proof, secret)) {
-        return false;
-    }
-    const enum columba_error error = wrap_open(&change, secret, replay->arena);
-    sodium_memzero(secret, sizeof(secret));
-    if (error == ERR_NO_MEMORY) {
-        database_fail(&missed->store->database, error, error_text(error));
-    }
-    if (error == COLUMBA_OK) {
-        replay->text = change.body;
-        replay->proof = change.proof;
-    }
-    return error == COLUMBA_OK;
+    const struct replay *replay = &missed->replay;
+    struct columba_store *store = missed->store;
+    const struct message_history_row row = {.message = replay->message,
+                                            .pinned_by = here->pinned_by,
+                                            .content =
+                                                opened_content(store, replay->text, replay->arena),
+                                            .proof = replay->proof,
+                                            .lifetime_s = lifetime_of(missed)};
+    post_put(store, &replay->conversation, &row, ROW_OPENED);
+    conversation_touch(&store->database, &replay->conversation);
+    opened_changes_release(store, &replay->conversation, &replay->message);
+    /* The user's other devices do not have the recovery key: revision.c. */
+    database_do(&store->database, "UPDATE archive SET has_news = 1 WHERE recovery", NO_VALUES);
 }
 
 /* False: it is a change whose message the store lacks, so far. */
 static bool text_keep(struct missed *missed)
 {
     const struct replay *replay = &missed->replay;
-    const struct slice sender = slice_of_text(replay->sender);
-    const struct id user = id_of_name(ID_USER, sender);
-    uint8_t room[MARK_HEAD_MAX_BYTES + ID_BYTES + COLUMBA_REACTION_MAX_BYTES];
-    struct writer marks = writer_of(room, sizeof(room));
     struct message_history_row here = {.is_deleted = false};
     const bool has_text =
         opened_find(missed->store, &replay->conversation, &replay->message, &here);
     /* This needs no signature: the nodes could as well have withheld the ciphertext. */
-    if (here.is_deleted || is_reported_deleted(missed)) {
+    if (here.is_deleted || is_reported_deleted(missed) ||
+        archive_file_is_hidden(&missed->store->database, &replay->conversation, &replay->message)) {
         return true;
     }
-    if (has_text == (replay->kind == TEXT_MESSAGE)) {
-        return has_text;
+    if (replay->kind != TEXT_MESSAGE) {
+        const struct wrapped_change change = {.kind = replay->kind,
+                                              .conversation = replay->conversation,
+                                              .message = replay->message,
+                                              .sender = slice_of_text(replay->sender),
+                                              .body = replay->text,
+                                              .proof = replay->proof};
+        return opened_change_put(missed->store, &change, missed->detail);
     }
-    if (wrap_is(replay->kind, replay->text) && !change_unwrap(missed, here.proof)) {
-        return true; /* another replay would not open it either */
+    if (!has_text) {
+        message_keep(missed, &here);
     }
-    struct message_history_row row = {.message = replay->message, .pinned_by = here.pinned_by};
-    if (replay->kind == TEXT_MESSAGE) {
-        row.content = text_of(missed);
-        row.proof = replay->proof;
-        row.lifetime_s = lifetime_of(missed);
-    } else if (replay->kind == TEXT_EDIT && slice_equal(content_of(here.content).sender, sender)) {
-        row.edited = text_of(missed);
-        row.edit_proof = replay->proof;
-        row.edit_number = missed->detail;
-    } else if (replay->kind == TEXT_REACTION && replay->text.size <= COLUMBA_REACTION_MAX_BYTES) {
-        mark_write(&(struct mark){.kind = MARK_REACTION,
-                                  .key = slice_of(user.bytes, ID_BYTES),
-                                  .value = replay->text},
-                   &marks);
-        row.marks = writer_done(&marks);
-    }
-    post_put(missed->store, &replay->conversation, &row, ROW_OPENED);
-    conversation_touch(&missed->store->database, &replay->conversation);
     return true;
 }
 

@@ -12,11 +12,11 @@ BRIDGE, RELEASED, WORK = sys.argv[1:4]
 host = Device(RELEASED, WORK, "host")
 
 
-def first_device(user: str) -> Device:
+def first_device(user: str, bridge: str = BRIDGE) -> Device:
     keys = Path(os.environ["COLUMBA_IDENTITY"]).parent
     subprocess.run(["columbactl", "keys", "user", user, "--in", str(keys)],
                    check=True, stdout=subprocess.DEVNULL)
-    return Device(BRIDGE, WORK, user)
+    return Device(bridge, WORK, user)
 
 
 def group(founder: Device, name: str, *members: str) -> None:
@@ -157,10 +157,136 @@ def only_messages_from_before_the_join_are_earlier() -> None:
     assert rows(phone) == ["earlier", "welcome", "unreadable", "last"], rows(phone)
 
 
+def restored_without_key(user: str) -> tuple[Device, str]:
+    """Only the old archive has "saved", and only its snapshots open "missed"."""
+    phone = first_device(user)
+    key = back_up(phone)
+    copy = phone.copy()
+    group(phone, f"{user} trip", "host")
+    phone.say(f"{user} trip", "saved")
+    phone("syncArchive")
+    phone.close()
+    host.say(f"{user} trip", "missed")
+    phone.restore(copy)
+    return phone, key
+
+
+def an_old_copy_that_replaces_its_key_loses_nothing() -> None:
+    phone, old = restored_without_key("rosa")
+    new = phone("createArchive")["recoveryKey"]
+    assert "saved" in phone.texts("rosa trip")
+    until(lambda: len(phone.messages("rosa trip")), 2)
+    phone("syncArchive")
+    assert not phone("status")["archive"]["current"]
+    phone("deleteArchive", recoveryKey=old)
+    phone("syncArchive")
+    assert phone("status")["archive"]["current"]
+    assert recovered("rosa", new, "rosa trip") == {"saved", "missed"}
+
+
+def an_old_copy_reports_what_only_the_recovery_key_opens() -> None:
+    def problem() -> str | None:
+        phone("syncArchive")
+        status = phone("status")["archive"]
+        return None if status["current"] else status["error"]["code"]
+
+    phone, _ = restored_without_key("rudi")
+    until(lambda: len(phone.messages("rudi trip")), 2)
+    assert problem() == "OLDER_COPY"
+    phone("deleteArchive")
+    back_up(phone)
+    assert problem() == "OLDER_COPY"
+    back_up(phone)
+    assert problem() is None
+
+
+def a_merged_history_reaches_the_other_devices() -> None:
+    phone = first_device("mia")
+    old = back_up(phone)
+    group(host, "album", "mia")
+    deliver("album", "saved", phone)
+    phone("syncArchive")
+    phone.close()
+    phone = Device(BRIDGE, WORK, "mia")
+    phone("resetDevices")
+    back_up(phone)
+    laptop = Device(BRIDGE, WORK, "mia")
+    phone.link(laptop)
+    phone.share(laptop)
+    laptop("syncArchive")
+    phone("joinArchive", recoveryKey=old)
+    phone("syncArchive")
+    laptop("syncArchive")
+    assert laptop.texts("album") == {"saved"}
+
+
+def a_change_waits_for_the_key_of_its_message() -> None:
+    phone, author = first_device("wendy"), first_device("walt")
+    first_device("nick").close()
+    back_up(phone)
+    group(author, "plans", "wendy")
+    numbers = [author.say("plans", text) for text in ("Firday", "noon")]
+    until(partial(phone.texts, "plans"), {"Firday", "noon"})
+    laptop = Device(BRIDGE, WORK, "wendy")
+    phone.link(laptop)
+    phone("shareArchive", device=laptop.name)
+    phone.close()  # it would save the changes
+    author("addMembers", conversation="plans", members=["nick"])
+    author("edit", number=numbers[0], text="Friday")
+    for number in numbers:
+        author("react", number=number, reaction="!")
+    author("flush")
+    author("react", number=numbers[1], reaction="")
+    author.say("plans", "last")
+    until(lambda: "last" in laptop.texts("plans"))
+    laptop("joinArchive")
+    reactions = {each["text"]: len(each["reactions"]) for each in laptop.messages("plans")}
+    assert reactions == {"Friday": 1, "noon": 0, "last": 0}, reactions
+
+
+def gaps_are_filled_on_request() -> None:
+    """Beyond the epochs that a device keeps keys for, with this library and with the release."""
+    upgraded = first_device("ulla", RELEASED)
+    phone = first_device("gina")
+    first_device("gus").close()
+    key = back_up(upgraded)
+    back_up(phone)
+    group(host, "news", "ulla", "gina")
+    for device in (upgraded, phone):
+        deliver("news", f"to {device.user}", device)
+        device("syncArchive")
+    upgraded.close()
+    phone.close()
+    host.say("news", "missed")
+    for turn in range(10):
+        host("removeMembers" if turn % 2 else "addMembers", conversation="news", members=["gus"])
+    outlast_log("ulla", "gina")
+    host.say("news", "after")
+
+    phone.open()
+    until(lambda: "after" in phone.texts("news"))
+    phone("syncArchive")
+    has_synced = phone("status")["archive"]["current"] and "missed" in phone.texts("news")
+
+    upgraded.open()
+    until(lambda: "after" in upgraded.texts("news"))
+    upgraded.close()
+    upgraded.bridge = BRIDGE
+    upgraded.open()
+    upgraded("joinArchive", recoveryKey=key)
+    has_recovered = "missed" in upgraded.texts("news")
+    assert (has_synced, has_recovered) == (True, True), (has_synced, has_recovered)
+    assert not upgraded("status")["archive"]["recovering"]
+
+
 for scenario in (only_messages_from_before_the_join_are_earlier, an_old_key_merges_its_history,
                  other_devices_follow_a_replaced_key,
                  an_old_copy_loads_its_archive_and_destroys_no_snapshot,
-                 a_device_without_an_archive_reads_its_gap):
+                 an_old_copy_that_replaces_its_key_loses_nothing,
+                 an_old_copy_reports_what_only_the_recovery_key_opens,
+                 a_merged_history_reaches_the_other_devices,
+                 a_change_waits_for_the_key_of_its_message,
+                 a_device_without_an_archive_reads_its_gap, gaps_are_filled_on_request):
     if not sys.argv[4:] or scenario.__name__ in sys.argv[4:]:
         print("-", scenario.__name__.replace("_", " "))
         scenario()

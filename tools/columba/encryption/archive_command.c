@@ -159,6 +159,9 @@ static void result_print(struct archiving *it)
 {
     struct columba_archive_status status;
     columba_archive_status_get(it->store, &status);
+    if (status.error.code == COLUMBA_ERROR_OLDER_COPY) {
+        tool_say(it->tool, "%s", status.error.text);
+    }
     if (it->tool->is_json) {
         tool_print_json(it->tool,
                         json_pack("{s:b, s:I, s:I, s:b, s:s*}", "archive", status.has_archive,

@@ -453,7 +453,8 @@ static bool holds_the_second_page(struct fake_node *whose, const struct message 
     }
     struct message_wide_read read = request->wide_read;
     read.limit = read.limit > 1 ? 2 : 1;
-    world.held_type = read.from.size > 0 ? MESSAGE_WIDE_READ : 0;
+    world.held_type =
+        read.from.size > 1 ? /* not the scan of the revisions */ MESSAGE_WIDE_READ : 0;
     *answer = group_rows(&read);
     return true;
 }

@@ -155,6 +155,10 @@ static void a_file_of_format_12_keeps_its_state_until_the_inbox_corrects_it(void
     membership_tell(HAPPENED_LEFT, 2);
     device_closes();
     file_do("ALTER TABLE conversation DROP COLUMN left_version; DROP TABLE checkpoint;"
+            "DROP TABLE wrapped; DROP INDEX message_unopened;"
+            "ALTER TABLE archive DROP COLUMN has_news; ALTER TABLE archive DROP COLUMN revision;"
+            "ALTER TABLE owner DROP COLUMN unrecovered;"
+            "ALTER TABLE owner DROP COLUMN has_unfilled_gap;"
             "ALTER TABLE owner DROP COLUMN predecessor; PRAGMA user_version = 12");
     inbox_says(false, 3);
     world.held_type = MESSAGE_INBOX_READ;

@@ -230,7 +230,7 @@ static void a_look_that_fails_is_followed_by_another_and_leaves_a_call_alone(voi
     pass(2);
     arrive();
     ENDS(saving, OK);
-    assert_int_equal(asked(MESSAGE_WIDE_READ), 2); /* one run's: the successor and the head */
+    assert_int_equal(asked(MESSAGE_WIDE_READ), 3); /* one run's: successor, head and revision */
 }
 
 /* ---- what is sealed ---- */
