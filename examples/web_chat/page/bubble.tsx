@@ -15,7 +15,11 @@ const TICKS = {
   received: undefined, failed: undefined, queued: "sending", sending: "sending", stored: "sent", delivered: "delivered", read: "read",
 } as const;
 
-const NOT_SENT = { NOT_ALLOWED: "You cannot write here at the moment.", TOO_LARGE: "The message or the group is too large to encrypt." };
+const NOT_SENT = {
+  NOT_ALLOWED: "You cannot write here at the moment.",
+  TOO_LARGE: "The message or the group is too large to encrypt.",
+  WRONG_KEY: "This browser cannot hide the change from members who joined later. Send a new message.",
+};
 
 interface Props {
   message: Message;
