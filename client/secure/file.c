@@ -751,6 +751,33 @@ struct slice file_own_proof(struct device *device, const struct id *conversation
     return database_end(database) == COLUMBA_OK ? proof : slice_of(NULL, 0);
 }
 
+bool file_unconfirmed_text(struct device *device, const struct id *message, uint8_t kind,
+                           struct slice sealed, struct arena *arena,
+                           struct unconfirmed_text *out_text)
+{
+    struct database *database = &device->database;
+    uint8_t seal[SEAL_BYTES];
+    database_begin(database, DATABASE_READ);
+    sqlite3_stmt *row = database_ask(
+        database,
+        "SELECT body, sender, proof, retention_s FROM texts WHERE conversation = ?1"
+        " AND message = ?2 AND seal = ?3 AND kind = ?4 AND state != 2 AND length(sender) > 0",
+        VALUES(of_id(&device->conversation), of_id(message), seal_of(sealed, seal),
+               of_number(kind)));
+    const bool is_there = database_row(database, row);
+    if (is_there) {
+        struct slice *const parts[] = {&out_text->body, &out_text->sender_key, &out_text->proof};
+        for (int i = 0; i < 3; i++) {
+            if (arena_copy(arena, column_bytes(row, i), parts[i]) != 0) {
+                database_fail(database, ERR_NO_MEMORY, error_text(ERR_NO_MEMORY));
+            }
+        }
+        out_text->retention_s = (uint32_t)column_number(row, 3);
+    }
+    database_enough(row);
+    return task_file_end(device) && is_there;
+}
+
 bool file_has_read(struct device *device, const struct task *task)
 {
     struct database *database = &device->database;

@@ -57,6 +57,20 @@ struct slice file_own_text(struct device *device, const struct id *conversation,
 /* The proof of such a message, likewise. */
 struct slice file_own_proof(struct device *device, const struct id *conversation,
                             const struct id *message, struct slice sealed, struct arena *arena);
+
+struct unconfirmed_text {
+    struct slice body;
+    struct slice sender_key;
+    struct slice proof;
+    uint32_t retention_s;
+};
+
+/* Another device's text that was decrypted, but whose page was never confirmed; in the arena.
+ * False: there is none, or the task has failed. */
+bool file_unconfirmed_text(struct device *device, const struct id *message, uint8_t kind,
+                           struct slice sealed, struct arena *arena,
+                           struct unconfirmed_text *out_text);
+
 /* Whether the task's message was read here. False too where the task has failed. */
 bool file_has_read(struct device *device, const struct task *task);
 /* Texts that were given out are the application's now. */

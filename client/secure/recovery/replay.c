@@ -7,6 +7,7 @@
 #include "client/secure/file.h"
 #include "client/secure/job.h"
 #include "client/secure/reports/proof.h"
+#include "proto/content.h"
 
 static void replay_continue(struct device *device);
 
@@ -235,6 +236,44 @@ static void sender_looked(struct device *device)
     }
 }
 
+/* A reaction or a wrap does not name its sender. Empty: no member has the key. */
+static struct slice sender_name(const struct device *device, const struct unconfirmed_text *text,
+                                uint8_t kind)
+{
+    struct content content;
+    struct mls_credential_view member;
+    if (kind != TEXT_REACTION && content_decode(text->body, &content) == COLUMBA_OK) {
+        return content.sender;
+    }
+    for (uint32_t leaf = 0; mls_group_next_member(device->draft->mls, &leaf, &member); leaf++) {
+        if (slice_equal(member.signature_key, text->sender_key)) {
+            return credential_user(member.identity);
+        }
+    }
+    return slice_of(NULL, 0);
+}
+
+/* The device may have stopped between decrypting a page and storing it. If a gap then took the
+ * page's events, the keys are used up, and only the key file has the texts. */
+static void unconfirmed_take(struct device *device, struct replay *replay, struct slice sealed)
+{
+    struct unconfirmed_text text;
+    if (!file_unconfirmed_text(device, &replay->message, replay->kind, sealed, replay->arena,
+                               &text)) {
+        return;
+    }
+    const struct slice sender = sender_name(device, &text, replay->kind);
+    if (sender.size == 0 || sender.size >= sizeof(replay->sender)) {
+        return;
+    }
+    memcpy(replay->sender, sender.data, sender.size);
+    replay->sender[sender.size] = '\0';
+    replay->sender_key = text.sender_key;
+    replay->text = text.body;
+    replay->proof = text.proof;
+    replay->retention_s = text.retention_s;
+}
+
 /* False: the task has asked something, or has failed. */
 static bool text_read(struct device *device, struct replay *replay)
 {
@@ -244,11 +283,19 @@ static bool text_read(struct device *device, struct replay *replay)
     replay->sender_key.size = 0;
     const enum mls_error error = mls_group_process(device->draft->mls, replay->sealed, &event);
     mls_event_clear(&event);
+    const struct slice sealed = replay->sealed;
     replay->sealed.size = 0;
     if (lacks_memory(device, error)) {
         return false;
     }
-    if (error != MLS_OK || replay->sender_key.size == 0 || text_deliver(device, replay)) {
+    if (error != MLS_OK) {
+        replay->sender_key.size = 0;
+        unconfirmed_take(device, replay, sealed);
+    }
+    if (device->is_over) {
+        return false;
+    }
+    if (replay->sender_key.size == 0 || text_deliver(device, replay)) {
         return true;
     }
     if (device->is_over) {

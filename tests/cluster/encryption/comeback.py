@@ -48,8 +48,13 @@ def a_device_without_an_archive_reads_its_gap() -> None:
     Device(BRIDGE, WORK, "ben").close()
     group(host, "gap", "gail")
     first = deliver("gap", "before", phone)
+    phone.sql("span", "CREATE TRIGGER broken BEFORE INSERT ON message"
+                      " BEGIN SELECT RAISE(ABORT, 'broken'); END")
+    host.say("gap", "decrypted, but not stored")
+    until(lambda: "error" in phone("status"))
     phone.close()
     missed = {f"epoch {turn}" for turn in range(10)}  # more than a device keeps keys for
+    missed.add("decrypted, but not stored")
     for turn in range(10):
         host.say("gap", f"epoch {turn}")
         host("removeMembers" if turn % 2 else "addMembers", conversation="gap", members=["ben"])
@@ -59,6 +64,7 @@ def a_device_without_an_archive_reads_its_gap() -> None:
     outlast_log("gail")
     host.say("gap", "after")
     phone.open()
+    phone.sql("span", "DROP TRIGGER broken")
     until(partial(phone.texts, "gap"), {"edited", "after", *missed})
     until(partial(phone.texts, "founded"), {"welcome"})
     back_up(phone)
