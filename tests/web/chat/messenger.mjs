@@ -41,6 +41,7 @@ async function toggle(name, isOn) {
 async function signOutQuestion(at) {
   await at.page.evaluate(() => Object.assign(window, { question: undefined, confirm: (text) => !(window.question = text) }));
   await at.click("#devices");
+  await at.mentions(".device strong", ""); // the list moves the button
   await at.click("#sign-out");
   const question = await at.page.waitForFunction(() => window.question);
   await at.click("#close");
