@@ -67,6 +67,9 @@ static void request_from_node(struct core *core, const struct message *message, 
         if (message->write.relay_count > 0) {
             replica_relay(core, &message->write, node, to);
         }
+        if (message->write.is_repair) {
+            slow_start_note_repair(core);
+        }
         recounts_note(core, &message->write, node);
         replica_write(core, &message->write, to);
         break;

@@ -12,6 +12,7 @@
 #include "node/core/coordinator/members/members_cache.h"
 #include "node/core/coordinator/rows/registers.h"
 #include "node/core/coordinator/read/shared_read.h"
+#include "node/core/coordinator/read/slow_replicas.h"
 #include "node/core/core.h"
 #include "node/core/machine/background.h"
 #include "node/core/machine/batch.h"
@@ -113,6 +114,7 @@ struct core {
     struct activity activity;
     /* the coordinator */
     struct list speculation; /* reads that may ask one more replica, soonest first */
+    struct read_pace read_pace;
     struct shared_reads shared_reads;
     struct list admissions; /* that read a conversation's members */
     struct members_cache members;

@@ -121,6 +121,7 @@ static void read_begin_asking(struct core *core, struct op *op, uint16_t alive)
     COLUMBA_ASSERT(chosen != 0 && (chosen & ~alive) == 0);
     op_deadline_set(core, op, DEADLINE_READ, read_timed_out);
     read_watch(core, read);
+    retry_budget_earn(&core->read_pace);
     read->chosen = chosen;
     read->begun_ms = core->now_ms;
     if ((read->query.flags & READ_FOLD) != 0 && chosen != alive &&
@@ -177,10 +178,14 @@ static bool race_is_early(const struct core *core, const struct coordinated_read
 static bool read_race(struct core *core, struct coordinated_read *read)
 {
     const int another = read_another(core, read);
-    if (another >= 0) {
-        slow_replicas_note(core, read, (unsigned)another);
+    if (another < 0) {
+        return false;
     }
-    return read_ask_another(core, read->op);
+    slow_replicas_note(core, read, (unsigned)another);
+    if (retry_budget_take(&core->read_pace)) {
+        read_ask_another(core, read->op);
+    }
+    return true;
 }
 
 static void read_stalls(struct core *core, struct op *op);

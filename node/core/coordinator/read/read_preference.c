@@ -48,7 +48,7 @@ unsigned read_preference(const struct core *core, const struct op *op, uint8_t *
     unsigned ranks[REPLICAS_MAX];
     unsigned count = 0;
     int self = read_own_position(core, op);
-    if (!op->hands_on && slow_replica_is_avoided(core, core->config.self)) {
+    if (!op->hands_on && rank_of(core, core->config.self, partition->token) != 0) {
         self = -1;
     }
     if (self >= 0 && (unsigned)self < replicas) {

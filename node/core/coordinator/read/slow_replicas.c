@@ -9,6 +9,21 @@
 /* A node that stutters may happen to run when reads try it again. */
 #define RELAPSE_MS 2000U
 
+void retry_budget_earn(struct read_pace *pace)
+{
+    pace->retry_debt -= pace->retry_debt > 0 ? 1 : 0;
+}
+
+bool retry_budget_take(struct read_pace *pace)
+{
+    COLUMBA_ASSERT(pace->retry_debt <= RETRY_BURST * READS_PER_RETRY);
+    if (pace->retry_debt > (RETRY_BURST - 1) * READS_PER_RETRY) {
+        return false;
+    }
+    pace->retry_debt += READS_PER_RETRY;
+    return true;
+}
+
 static bool is_to_blame(const struct core *core, const struct peer *peer, uint16_t other)
 {
     if (peer->late_reads >= LATE_READS_MIN) {
@@ -71,6 +86,19 @@ void slow_start_extend(struct core *core, uint16_t node)
 {
     if (core->now_ms < core->cluster.peers[node].warm_ms) {
         slow_start_begin(core, node);
+    }
+}
+
+void slow_start_note_repair(struct core *core)
+{
+    struct read_pace *pace = &core->read_pace;
+    if (core->now_ms >= pace->repairs_since_ms + 1000) {
+        pace->repairs_since_ms = core->now_ms;
+        pace->repairs = 0;
+    }
+    pace->repairs++;
+    if (pace->repairs == CATCH_UP_WRITES) {
+        slow_start_begin(core, core->config.self);
     }
 }
 

@@ -256,6 +256,69 @@ static void a_replica_that_missed_writes_gets_its_reads_back_gradually(void **st
     assert_int_equal(reads_served_by_n2(), usual);
 }
 
+static uint64_t own_reads_of_n2(void)
+{
+    const uint64_t before = counted(N2).replica_reads;
+    for (unsigned i = 0; i < 32; i++) {
+        done(N2,
+             REQUEST(CONVERSATION_GET, .conversation_get.conversation = conversation(name_of(i))));
+    }
+    return counted(N2).replica_reads - before;
+}
+
+static void a_node_that_is_catching_up_reads_from_the_other_replicas(void **state)
+{
+    (void)state;
+    const unsigned missed[] = {1, CATCH_UP_WRITES};
+    for (size_t m = 0; m < 2; m++) {
+        settings.conversations_cached_max = 16;
+        world_begin();
+        for (unsigned i = 0; i < 32; i++) {
+            done(N1, creating(name_of(i), "", "ann"));
+            done(N2, sending(name_of(i), "ann", "hello"));
+        }
+        const uint64_t usual = own_reads_of_n2();
+        assert_true(usual > 0);
+        isolate(N2, true);
+        for (unsigned i = 0; i < missed[m]; i++) {
+            done(N1, sending("u0", "ann", "missed"));
+        }
+        stage_wait(world.stage, 3 * SECOND);
+        isolate(N2, false);
+        while (counted(N1).hints > 0) {
+            stage_wait(world.stage, 10);
+        }
+        if (missed[m] == 1) {
+            assert_int_equal(own_reads_of_n2(), usual);
+        } else {
+            assert_in_range(own_reads_of_n2(), 0, usual / 4);
+        }
+        stage_wait(world.stage, 2 * SLOW_START_MS);
+        assert_int_equal(own_reads_of_n2(), usual);
+        world_renew();
+    }
+}
+
+static void speculative_retries_stop_when_their_budget_is_spent(void **state)
+{
+    (void)state;
+    club_begin();
+    struct read_pace *pace = &stage_core(world.stage, N1)->read_pace;
+    unsigned burst = 0;
+    while (retry_budget_take(pace)) {
+        burst++;
+    }
+    assert_int_equal(burst, RETRY_BURST);
+    isolate(N1, true);
+    for (unsigned i = 0; i < 3 * READS_PER_RETRY; i++) {
+        post(N1, REQUEST(PROFILE_READ, .profile_read.user = user(name_of(i))));
+    }
+    stage_wait(world.stage, 10 * SECOND);
+    const struct core_counters counters = counted(N1);
+    assert_int_equal(counters.timeouts, 3 * READS_PER_RETRY);
+    assert_int_equal(counters.speculative_reads, 3);
+}
+
 static void a_sender_takes_one_place_among_those_of_a_channel_however_much_he_sends_at_once(
     void **state)
 {
@@ -769,6 +832,8 @@ int test_coordinator_edges(void)
         WORLD_TEST(each_node_has_room_for_hints_of_its_own),
         WORLD_TEST(mentions_up_to_where_each_channel_counts_no_more_are_its_own),
         WORLD_TEST(a_replica_that_missed_writes_gets_its_reads_back_gradually),
+        WORLD_TEST(a_node_that_is_catching_up_reads_from_the_other_replicas),
+        WORLD_TEST(speculative_retries_stop_when_their_budget_is_spent),
         WORLD_TEST(twenty_busy_channels_fit_one_page),
         WORLD_TEST(a_channel_without_a_row_in_the_inbox_is_shown_if_it_can_be_read),
         WORLD_TEST(
