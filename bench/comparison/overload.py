@@ -5,7 +5,7 @@ import math
 import os
 import time
 
-from .cluster import Plan
+from .cluster import Plan, wait_for
 from .columba import Nodes
 from .command import say
 from .incidents import INCIDENTS, Incident, observe
@@ -51,6 +51,8 @@ def measure(nodes: Nodes, plan: Plan, note: Note) -> None:
 
     if os.geteuid() == 0:
         incident = Incident("cut_off", "A node is cut off from the others", cut_off)
+        # Clients that connect before any partition use node 1's address, and would share its fate.
+        nodes.control("partition", "1|2")
         observe(incident, nodes, dataclasses.replace(plan, incident_rate=light), note)
     else:
         say("a partition needs root: the cut-off node is not measured")
@@ -58,6 +60,8 @@ def measure(nodes: Nodes, plan: Plan, note: Note) -> None:
     half = dataclasses.replace(plan, incident_rate=math.ceil(maximum["ops_per_s"] / 2))
     for incident in AT_HALF_LOAD:
         observe(incident, nodes, half, note)
+        if incident.name != "kill":
+            wait_for("hint replay", lambda: not nodes.total("counters_hints"), plan.patience)
 
     flood = math.ceil(maximum["ops_per_s"] * FLOOD_TIMES_MAXIMUM)
     seconds = FLOOD_TIMES_SECONDS * plan.seconds
