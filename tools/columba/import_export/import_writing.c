@@ -265,14 +265,31 @@ static void misreads_step(struct import *import,
     }
 }
 
+static void lookup_landed(struct flight *flight, struct columba_future *future, void *user)
+{
+    struct job *job = user;
+    (void)flight;
+    if (columba_future_code(future) == COLUMBA_ERROR_OK) {
+        job->import->log->conversations[job->conversation].exists = true;
+    } else if (columba_future_code(future) != COLUMBA_ERROR_UNKNOWN_CONVERSATION) {
+        job_failed(job, columba_future_error(future));
+    }
+    free(job);
+}
+
 static void prepare_conversations(struct import *import)
 {
     for (size_t i = 0; i < import->log->conversation_count && !import->is_aborted; i++) {
         struct chat_conversation *conversation = &import->log->conversations[i];
-        import->is_aborted =
-            has_settings(conversation) && !chat_existence_find(import->tool, conversation);
-        import->has_failed[i] |= !import_access_withhold(&import->plan->access, conversation);
+        if (!import_access_withhold(&import->plan->access, conversation)) {
+            import->has_failed[i] = true;
+        } else if (has_settings(conversation) && !conversation->exists) {
+            submit(import,
+                   columba_conversation_get(import->flight->client, conversation->name, NULL), 0, i,
+                   0, lookup_landed);
+        }
     }
+    flight_wait_for_all(import->flight);
 }
 
 static void create_conversations(struct import *import)
