@@ -453,10 +453,13 @@ static void one_user_does_not_take_all_request_slots(void **state)
     shell_client_send(&listener, &listen, 7);
     /* The question for the counter is one. */
     SHELL_UNTIL(shell_counter(cluster.nodes[0].port, "requests") >= 2);
-    shell_client_close(&listener);
     assert_int_equal(eve_asks(2, 0, presence), ERR_OVERLOADED);
     assert_int_equal(ask_as(CERTIFICATE_USER, "ada", &presence, &client).type, MESSAGE_PRESENCE);
     shell_client_close(&client);
+    /* A poll ends with its connection, so it leaves nothing behind that could pile up. */
+    shell_client_close(&listener);
+    SHELL_UNTIL(shell_counter(cluster.nodes[0].port, "requests") == 1);
+    assert_int_equal(eve_asks(2, 0, presence), COLUMBA_OK);
 }
 
 static struct message unlinking(const char *device)
