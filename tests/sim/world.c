@@ -631,15 +631,26 @@ static bool is_repaired(const struct world *world)
     return true;
 }
 
-static void run_reactions(struct world *world)
+static const char *reactions_await(struct world *world)
 {
     const uint64_t end_us = world_now_us(world) + AUDIT_MAX_US;
-    while (world->reactions != NULL && reactions_rows_problem(world->reactions) != NULL) {
-        if (world_now_us(world) >= end_us) {
-            findings_add(&world->findings, "%s", reactions_rows_problem(world->reactions));
-            return;
-        }
+    while (reactions_rows_problem(world->reactions) != NULL && world_now_us(world) < end_us) {
         run_until(world, world_now_us(world) + SETTLE_QUIET_US);
+    }
+    return reactions_rows_problem(world->reactions);
+}
+
+/* Purging waits for a round of repair. After a clock was doubted, the repair of old formats has
+ * none for a quiet range until its weekly one, which cannot be hurried as the scrub can. */
+static void run_reactions(struct world *world)
+{
+    const char *problem = world->reactions != NULL ? reactions_await(world) : NULL;
+    if (problem != NULL && world->scrubs == NULL) {
+        orders_repair_all(world);
+        problem = reactions_await(world);
+    }
+    if (problem != NULL) {
+        findings_add(&world->findings, "%s", problem);
     }
 }
 

@@ -18,6 +18,14 @@ static struct event repair_draw(struct random *random)
     return order;
 }
 
+static void order_step(struct host *host, const struct event *order)
+{
+    core_now(host->core, host_monotonic_ms(host), host_unix_ms(host));
+    core_step(host->core, order);
+    host_effects_drain(host);
+    host_turn_soon(host);
+}
+
 static void order_give(struct host *host, struct random *random)
 {
     struct task *repair = task_running(core_tasks(host->core), TASK_REPAIR);
@@ -32,10 +40,7 @@ static void order_give(struct host *host, struct random *random)
     }
     trace_note(&host->world->trace, "host %u: %s", host->index,
                order.type == EVENT_HINTS ? "its hints are dropped" : "a repair is ordered");
-    core_now(host->core, host_monotonic_ms(host), host_unix_ms(host));
-    core_step(host->core, &order);
-    host_effects_drain(host);
-    host_turn_soon(host);
+    order_step(host, &order);
 }
 
 static void order_due(void *context, uint64_t end_us)
@@ -58,5 +63,14 @@ void orders_start(struct world *world, uint64_t for_us)
     if (world_has(world, EXTRA_HEALING) && world->plan.climate == CLIMATE_FOUL) {
         schedule_after(&world->schedule, ORDER_MEAN_US, order_due, world,
                        world_now_us(world) + for_us);
+    }
+}
+
+void orders_repair_all(struct world *world)
+{
+    for (uint16_t i = 0; i < world->plan.node_count; i++) {
+        if (world->hosts[i]->state == HOST_UP) {
+            order_step(world->hosts[i], &(struct event){.type = EVENT_REPAIR});
+        }
     }
 }
