@@ -22,8 +22,8 @@ AT_HALF_LOAD = [each for each in INCIDENTS if each.name in ("calm", "kill", "ret
 
 
 def cut_off(nodes: Nodes, plan: Plan) -> None:
-    """Lasts long enough that a device which only waits for the end misses any target."""
-    nodes.control("partition", "1|2,3")
+    """Node 1 has lost node 2 already. A device that only waits for the end misses any target."""
+    nodes.control("partition", "1|3")
     try:
         time.sleep(3 * plan.seconds)
     finally:
