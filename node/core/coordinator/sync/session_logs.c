@@ -1,6 +1,7 @@
 #include "node/core/coordinator/sync/session_logs.h"
 
 #include "base/assert.h"
+#include "node/core/coordinator/read/slow_replicas.h"
 #include "node/core/coordinator/sync/position.h"
 #include "node/core/machine/partition.h"
 #include "node/core/replica/log/fold.h"
@@ -92,6 +93,21 @@ static bool own_is_next(const struct core *core, const struct session *session,
     return false;
 }
 
+/* Other reads have found these slow. Each poll would wait for them again, and live events too. */
+static uint16_t peers_avoided(const struct core *core, const struct session_log *log,
+                              uint16_t among)
+{
+    uint16_t avoided = 0;
+    for (unsigned i = 0; among >> i != 0; i++) {
+        const struct partition owner = partition_user(&core->cluster, &log->owner);
+        const uint16_t node = partition_node(&core->cluster, &owner, i);
+        if (node != core->config.self && slow_replica_is_avoided(core, node)) {
+            avoided |= (uint16_t)(1U << i);
+        }
+    }
+    return avoided;
+}
+
 /* Whose log is to be read; this node's first. -1: nobody's who is alive. */
 static int replica_choose(const struct core *core, const struct session *session,
                           const struct session_log *log)
@@ -102,8 +118,9 @@ static int replica_choose(const struct core *core, const struct session *session
     if ((choice & own) != 0 && own_is_next(core, session, log, own)) {
         return __builtin_ctz(own);
     }
-    if ((choice & (uint16_t)~log->silent) != 0) {
-        return __builtin_ctz(choice & (uint16_t)~log->silent);
+    const uint16_t prompt = choice & (uint16_t) ~(log->silent | peers_avoided(core, log, choice));
+    if (prompt != 0) {
+        return __builtin_ctz(prompt);
     }
     return choice == 0 || session_log_is_covered(core, log) ? -1 : __builtin_ctz(choice);
 }

@@ -253,6 +253,22 @@ static void a_node_rejects_polls_at_once_for_as_long_as_it_is_cut_off(void **sta
     assert_non_null(device_heard(&ben, HAPPENED_MESSAGE, &send.send.message));
 }
 
+static void a_session_that_moves_does_not_wait_for_a_replica_that_reads_avoid(void **state)
+{
+    (void)state;
+    ben_idles_with("ann ben");
+    stage_node_hold(world.stage, N2);
+    stage_core(world.stage, N3)->cluster.peers[N2].slow_until_ms = UINT32_MAX;
+    stage_core(world.stage, N1)->cluster.peers[N2].slow_until_ms = UINT32_MAX;
+    const struct message missed = done(N1, sending("club", "ann", "while it moves"));
+    ben_moves_to(N3);
+    assert_non_null(device_heard(&ben, HAPPENED_MESSAGE, &missed.send.message));
+    const struct message live = done(N1, sending("club", "ann", "afterwards"));
+    device_listen(&ben);
+    assert_non_null(device_heard(&ben, HAPPENED_MESSAGE, &live.send.message));
+    stage_node_release(world.stage, N2);
+}
+
 static void a_poll_waits_on_while_one_peer_is_lost_and_ends_with_the_second(void **state)
 {
     (void)state;
@@ -396,6 +412,7 @@ int test_coordinator_idle(void)
         WORLD_TEST(a_session_whose_device_has_moved_writes_nothing_and_gives_way),
         WORLD_TEST(a_node_that_is_cut_off_sends_its_devices_away_within_three_seconds),
         WORLD_TEST(a_node_rejects_polls_at_once_for_as_long_as_it_is_cut_off),
+        WORLD_TEST(a_session_that_moves_does_not_wait_for_a_replica_that_reads_avoid),
         WORLD_TEST(a_poll_waits_on_while_one_peer_is_lost_and_ends_with_the_second),
         WORLD_TEST(a_node_does_not_take_its_own_pause_for_the_silence_of_its_peers),
         WORLD_TEST(watching_the_peers_costs_one_poll_each_in_two_seconds),
