@@ -21,6 +21,9 @@
 #define SYNC_NAMES_MAX 100u
 /* The longest poll. Presence is accurate to a minute, so a device must be heard that often. */
 #define SYNC_WAIT_MAX_MS 60000u
+/* A gap is reported to begin this much earlier than the device was last complete. A message can
+ * reach the user's log long after it was stored, when an outage holds up its fan-out. */
+#define SYNC_GAP_MARGIN_MS (24U * 3600000U)
 /* The cluster format that brings ACTIVITY and LAST_SEEN, and the rare writes of a device's row. */
 #define IDLE_SESSIONS_SINCE 22u
 

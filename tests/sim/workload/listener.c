@@ -170,13 +170,18 @@ static uint64_t kept_us(const struct listener *listener)
     return listener->world->plan.core.log_retention_ms * MICROSECONDS_PER_MS;
 }
 
+static uint64_t world_time_us(uint64_t unix_ms)
+{
+    return unix_ms > UNIX_EPOCH_MS ? (unix_ms - UNIX_EPOCH_MS) * MICROSECONDS_PER_MS : 0;
+}
+
 static void gap_take(struct listener *listener, uint64_t since_ms)
 {
     struct world *world = listener->world;
     uint64_t now_us = world_now_us(world);
-    uint64_t since_us =
-        since_ms > UNIX_EPOCH_MS ? (since_ms - UNIX_EPOCH_MS) * MICROSECONDS_PER_MS : 0;
-    bool is_early = !world->has_wild_clocks && since_us + kept_us(listener) > now_us + CLOCKS_US;
+    const uint64_t since_us = world_time_us(since_ms);
+    const uint64_t complete_us = world_time_us(since_ms + SYNC_GAP_MARGIN_MS);
+    bool is_early = !world->has_wild_clocks && complete_us + kept_us(listener) > now_us + CLOCKS_US;
     if (since_ms == 0 ? listener->was_placed : is_early) {
         findings_add(&world->findings, "a device of user %u was told of a gap where there is none",
                      listener->user);

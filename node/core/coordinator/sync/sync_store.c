@@ -72,6 +72,12 @@ static bool has_everything(const struct session *session)
     return session->is_complete && !session->is_behind;
 }
 
+static uint64_t gap_begin_ms(const struct session *session)
+{
+    const uint64_t complete_ms = session->caught_up_ms;
+    return complete_ms > SYNC_GAP_MARGIN_MS ? complete_ms - SYNC_GAP_MARGIN_MS : 0;
+}
+
 void sync_gap_find(const struct core *core, struct session *session)
 {
     uint64_t kept_ms = session->caught_up_ms + core->config.log_retention_ms;
@@ -79,7 +85,7 @@ void sync_gap_find(const struct core *core, struct session *session)
         session->caught_up_ms = core->unix_ms;
     } else if (session->caught_up_ms != 0 && core->unix_ms > kept_ms) {
         /* One that it may not have heard of yet stays as long as it was. */
-        session->gap_since_ms = session->has_gap ? session->gap_since_ms : session->caught_up_ms;
+        session->gap_since_ms = session->has_gap ? session->gap_since_ms : gap_begin_ms(session);
         session->has_gap = true;
         session->caught_up_ms = core->unix_ms;
     }

@@ -697,7 +697,8 @@ static void a_device_is_told_since_when_something_may_be_gone(void **state)
         ben_moves_to(N3);
         assert_true(device_step(&ben));
         assert_int_equal(ben.last->has_gap, away);
-        assert_true(away == 0 || left_ms - ben.last->gap_since_ms < SESSION_SEEN_MS);
+        const uint64_t complete_ms = ben.last->gap_since_ms + SYNC_GAP_MARGIN_MS;
+        assert_true(away == 0 || left_ms - complete_ms < SESSION_SEEN_MS);
         time_passes_for_ben(SESSION_WAIT_MS + SECOND);
         assert_false(ben.last->has_gap);
     }

@@ -307,7 +307,7 @@ static void a_gap_that_a_device_may_not_have_heard_of_keeps_its_beginning(void *
     for (unsigned i = 0; i < 2; i++) {
         stage_clocks_jump(world.stage, (int64_t)(settings.log_retention_ms + SECOND));
         assert_true(device_step(&ben) && ben.last->has_gap && !ben.last->is_complete);
-        assert_in_range(ben.last->gap_since_ms, left_ms - SECOND, left_ms);
+        assert_in_range(ben.last->gap_since_ms + SYNC_GAP_MARGIN_MS, left_ms - SECOND, left_ms);
     }
 }
 

@@ -76,7 +76,7 @@ static void a_gap_begins_when_the_device_had_everything_last(void **state)
             ben_says_goodbye();
         }
         assert_true(device_step(&ben) && ben.last->has_gap);
-        assert_int_equal(ben.last->gap_since_ms, whole_ms);
+        assert_int_equal(ben.last->gap_since_ms, whole_ms - SYNC_GAP_MARGIN_MS);
         world_renew();
     }
 }

@@ -139,7 +139,7 @@ static void a_device_that_was_away_too_long_is_told_of_the_gap(void **state)
     laptop.session = race_unix_ms(scene.world) << 16;
     assert_true(device_ask(&laptop, 1, false)); /* before what follows it */
     assert_true(laptop.has_gap);
-    assert_true(laptop.gap_since_ms <= left_ms && laptop.gap_since_ms + 1000 > left_ms);
+    assert_in_range(laptop.gap_since_ms + SYNC_GAP_MARGIN_MS, left_ms - 999, left_ms);
     while (!laptop.is_complete) {
         assert_true(device_ask(&laptop, 1, false));
     }
@@ -184,7 +184,7 @@ static void a_device_that_listens_and_lags_too_long_is_told_of_the_gap(void **st
     assert_false(bot.has_gap);
     device_plods(&bot, 2);
     assert_true(bot.has_gap);
-    assert_true(bot.gap_since_ms >= had_all_ms && bot.gap_since_ms < had_all_ms + 1000);
+    assert_in_range(bot.gap_since_ms + SYNC_GAP_MARGIN_MS, had_all_ms, had_all_ms + 999);
     assert_true(device_ask(&bot, 0, false));
     assert_false(bot.has_gap); /* so that the next one can be told */
 }
