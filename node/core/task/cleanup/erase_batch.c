@@ -117,7 +117,9 @@ static bool round_is_due(const struct core *core, const struct erase_batch *batc
         return stage->phase != PHASE_COMPACT && stage->ring != ring_hash(core->cluster.topology);
     }
     const bool has_waited = core->unix_ms >= open->since_ms + batch->delay_ms;
-    return open->count > 0 && (open->is_urgent || has_waited);
+    /* A node whose clock was ahead has accepted it, so its real age is unknown. */
+    const bool is_from_future = open->since_ms > core->unix_ms + CLOCK_AHEAD_MAX_MS;
+    return open->count > 0 && (open->is_urgent || has_waited || is_from_future);
 }
 
 static void head_received(struct core *core, struct op *op)
