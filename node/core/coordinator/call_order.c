@@ -10,6 +10,10 @@
 #define HELD_UP_MS 2000U
 /* No connection keeps a frame for so long, so its sender's clock is wrong. */
 #define FRAME_AGE_MAX_MS (UINT64_C(24) * 60 * 60 * 1000)
+/* Above a floor, the counter has a step for each millisecond by which a call may be behind it, and
+ * then one for each call that is close to it. */
+#define FAR_STEPS (UINT64_C(2) * CLOCK_AHEAD_MAX_MS)
+#define NEAR_STEPS UINT64_C(4096)
 
 struct call_time call_time_of(const struct core *core, const struct event *event)
 {
@@ -103,12 +107,16 @@ bool call_order_stamp_cells(struct core *core, struct op *op, const struct call_
 
 uint64_t call_order_stamp_above(struct core *core, const struct call_time *call, uint64_t floor)
 {
-    /* The counter has room for a step for each millisecond by which a call may be behind. */
-    const uint64_t steps = 2 * CLOCK_AHEAD_MAX_MS;
-    if (call->stamp == 0 || floor > UINT64_MAX - steps - 1) {
+    if (call->stamp == 0 || floor > UINT64_MAX - (2 * hlc_of_unix_ms(2))) {
         return clock_stamp_above(core, floor);
     }
-    const uint64_t behind_ms = floor > call->stamp ? hlc_unix_ms(floor - call->stamp) : 0;
-    const uint64_t lifted = floor + 1 + (behind_ms < steps ? steps - behind_ms : 0);
-    return call->stamp > lifted ? call->stamp : lifted;
+    if (hlc_unix_ms(call->stamp) > hlc_unix_ms(floor) + 1) {
+        return call->stamp;
+    }
+    /* While a fast clock holds the hybrid time still, calls differ only in their counters. */
+    if (call->stamp + NEAR_STEPS > floor) {
+        return call->stamp + NEAR_STEPS + FAR_STEPS + 1;
+    }
+    const uint64_t behind_ms = hlc_unix_ms(floor - call->stamp);
+    return floor + 1 + (behind_ms < FAR_STEPS ? FAR_STEPS - behind_ms : 0);
 }

@@ -1,6 +1,7 @@
 /* Late copies of calls, late fan-outs, and messages that must follow their cause. */
 #include "solo.h"
 
+#include "node/core/coordinator/call_order.h"
 #include "node/core/state.h"
 #include "proto/act.h"
 #include "proto/change.h"
@@ -244,6 +245,24 @@ static void a_reply_is_moved_behind_its_message_however_close_they_are(void **st
     assert_true(send_moved_to(answer) > asked_ms);
 }
 
+static void calls_around_a_floor_keep_their_order_above_it(void **state)
+{
+    (void)state;
+    const uint64_t ms = hlc_of_unix_ms(1);
+    const uint64_t floor = hlc_of_unix_ms(1767225600000U) + 1026;
+    const uint64_t calls[] = {floor - (9000 * ms), floor - (2 * ms), floor - ms + 100,
+                              floor - 2,           floor - 1,        floor,
+                              floor + 1,           floor + 117,      floor + ms,
+                              floor + ms + 1,      floor + (2 * ms)};
+    uint64_t last = floor;
+    for (size_t i = 0; i < COUNT_OF(calls); i++) {
+        const uint64_t stamp =
+            call_order_stamp_above(NULL, &(struct call_time){.stamp = calls[i]}, floor);
+        assert_true(stamp > last && stamp >= calls[i]);
+        last = stamp;
+    }
+}
+
 int test_solo_order(void)
 {
     const struct CMUnitTest tests[] = {
@@ -256,6 +275,7 @@ int test_solo_order(void)
         TEST(a_late_fanout_takes_a_near_change_of_members_for_an_earlier_one),
         TEST(an_answer_is_moved_behind_a_question_from_a_fast_clock),
         TEST(a_reply_is_moved_behind_its_message_however_close_they_are),
+        TEST(calls_around_a_floor_keep_their_order_above_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
