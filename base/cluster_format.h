@@ -7,7 +7,7 @@
 #define COLUMBA_BASE_CLUSTER_FORMAT_H
 
 #define CLUSTER_FORMAT_MIN 19u
-#define CLUSTER_FORMAT_MAX 22u
+#define CLUSTER_FORMAT_MAX 23u
 
 /* Each format has a protocol version of its own, so a handshake that agrees on a version also
  * reports the active format. */
