@@ -126,6 +126,8 @@ enum record_form {
     X(WIDE, FIRST, 4, "first", BYTES, BYTES)                                                       \
     X(WIDE, GREATEST, 5, "greatest", BYTES, BYTES)                                                 \
     X(WIDE, ELEMENT, 6, "elements", BYTES, REMOVABLE)                                              \
+    X(WIDE, FENCE, 7, "purge_fence", NONE, BYTES)                                                  \
+    X(WIDE, HORIZON, 8, "purge_horizon", NONE, BYTES)                                              \
     X(CONTACT, NAME, 1, "name", NONE, BYTES)                                                       \
     X(CONTACT, RULE, 2, "rule", NONE, U8)
 

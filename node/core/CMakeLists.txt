@@ -75,6 +75,7 @@ if(COLUMBA_TESTS)
     set_tests_properties(living_page_million PROPERTIES LABELS slow)
 endif()
 columba_race_test(wide_rows ${CMAKE_SOURCE_DIR}/tests/sim/model/wide_history.c)
+columba_race_test(row_purges ${CMAKE_SOURCE_DIR}/tests/sim/model/set_history.c)
 columba_race_test(row_changes ${CMAKE_SOURCE_DIR}/tests/sim/model/row_history.c
     ${CMAKE_SOURCE_DIR}/tests/sim/model/linearity.c)
 columba_race_test(devices ${CMAKE_SOURCE_DIR}/tests/unit/node/core/coordinator/test_devices_trimming.c

@@ -36,6 +36,7 @@ enum random_stream {
     STREAM_UPLOADERS = 60,
     STREAM_COPIES = 70,
     STREAM_TURNCOAT = 71,
+    STREAM_SETS = 75,
     STREAM_HOST = 1000,
     STREAM_ACTOR = 2000,
     STREAM_AGENT = 3000,

@@ -33,6 +33,7 @@
 #include "tests/sim/faults/upgrades.h"
 #include "tests/sim/faults/uploaders.h"
 #include "tests/sim/faults/turncoat.h"
+#include "tests/sim/workload/sets.h"
 #include "tests/sim/workload/wide.h"
 
 #define SETTLE_STEP_US 200000u
@@ -188,8 +189,9 @@ static void world_create(struct world *world, const struct world_options *option
     const uint32_t uploaders = community + COMMUNITY_CALLERS * world_has(world, EXTRA_COMMUNITY);
     const uint32_t copies = uploaders + UPLOADERS * world_has(world, EXTRA_FILES);
     const uint32_t turncoat = copies + WORLD_KEYSPACES;
+    const uint32_t sets = turncoat + TURNCOAT_ENDPOINTS;
     world->network = network_create(&world->schedule, &world->trace, options->seed,
-                                    turncoat + TURNCOAT_ENDPOINTS);
+                                    sets + world_has(world, EXTRA_SETS));
     network_canary(world->network, slice_of_text(WORLD_CANARY));
     if (world->plan.has_centres) {
         network_distance(world->network, random_between(&world->random, FAR_MIN_US, FAR_MAX_US));
@@ -231,6 +233,7 @@ static void world_create(struct world *world, const struct world_options *option
     world->uploaders = uploaders_create(world, uploaders);
     world->copies = copies_create(world, copies);
     world->turncoat = turncoat_create(world, turncoat);
+    world->sets = sets_create(world, sets);
     world->follower = follower_create(world, all - 1);
     world->scrubs = scrubs_create(world);
     world->circle = circle_create(world, all);
@@ -250,6 +253,7 @@ static void world_destroy(struct world *world)
     community_destroy(world->community);
     late_sender_destroy(world->late);
     reactions_destroy(world->reactions);
+    sets_destroy(world->sets);
     eraser_destroy(world->eraser);
     follower_destroy(world->follower);
     importer_destroy(world->importer);
@@ -754,6 +758,7 @@ static void run_audit(struct world *world)
     run_eraser(world, eraser_audit);
     club_audit(world->club);
     community_audit(world->community);
+    sets_audit(world->sets);
     for (uint16_t i = 0; i < WORLD_KEYSPACES; i++) {
         registers_audit(world->registers[i]);
         wide_audit(world->wide[i]);
@@ -837,6 +842,7 @@ void world_run(const struct world_options *options, struct world_result *out_res
     pests_start(world->pests);
     circle_start(world->circle);
     pushes_start(world->pushes);
+    sets_start(world->sets);
     for (uint16_t i = 0; i < WORLD_KEYSPACES; i++) {
         registers_start(world->registers[i]);
         wide_start(world->wide[i]);

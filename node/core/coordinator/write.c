@@ -109,9 +109,17 @@ static void write_finish(struct core *core, struct op *op, enum columba_error er
     write->done(core, op);
 }
 
+/* What one replica accepted before its purge fence survives the purge. The others then get it as a
+ * hint, and a retry succeeds. */
+static enum columba_error verdict_of(const struct coordinated_write *write)
+{
+    const bool may_exist = (write->acked | write->awaited) != 0 || write->may_be_applied;
+    return write->verdict == ERR_TOO_LATE && may_exist ? ERR_OUTCOME_UNKNOWN : write->verdict;
+}
+
 static void write_timed_out(struct core *core, struct op *op)
 {
-    enum columba_error verdict = op->write->verdict;
+    enum columba_error verdict = verdict_of(op->write);
     write_finish(core, op, verdict != COLUMBA_OK ? verdict : ERR_TIMEOUT);
 }
 
@@ -126,7 +134,7 @@ static void write_fail(struct core *core, struct op *op)
         return;
     }
     if (write->verdict != COLUMBA_OK) {
-        write_finish(core, op, write->verdict);
+        write_finish(core, op, verdict_of(write));
         return;
     }
     bool all_refused = write->acked == 0 && (write->failed & all) == all && !write->may_be_applied;
@@ -150,7 +158,9 @@ static void write_refused(struct core *core, struct op *op, uint16_t bit, enum c
     COLUMBA_ASSERT(error != COLUMBA_OK && bit != 0);
     write->failed |= bit;
     write->conflicts |= error == ERR_ID_CONFLICT ? bit : 0;
-    write->verdict = error == ERR_STALE_MEMBERS || error == ERR_TOO_LARGE ? error : write->verdict;
+    if (error == ERR_STALE_MEMBERS || error == ERR_TOO_LARGE || error == ERR_TOO_LATE) {
+        write->verdict = error;
+    }
     write->replica_error = error;
     write->may_be_applied = write->may_be_applied || error == ERR_OUTCOME_UNKNOWN ||
                             error == ERR_BAD_ANSWER || error == ERR_DISCONNECTED;

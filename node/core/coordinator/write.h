@@ -12,6 +12,7 @@
  *   STALE_MEMBERS    a replica knows newer members than those by whom the sender was admitted;
  *                    where some took it the outcome is unknown
  *   TOO_LARGE        likewise: there is no room in the row
+ *   TOO_LATE         the row was purged beyond the write's timestamp, and no replica took it
  *   any other        every replica refused, and this is what one of them said
  *
  * Replicas that have missed what others have (down, silent, or they refused) are given a hint when
@@ -38,7 +39,8 @@ struct coordinated_write {
     bool was_stored;     /* a replica that acknowledged had the message already */
     bool may_be_applied; /* a replica that failed does not know whether it stored it */
     /* What a replica said that decides it, whatever the others do: it knows newer members
-     * (STALE_MEMBERS), or its row is full (TOO_LARGE). COLUMBA_OK: nothing such. */
+     * (STALE_MEMBERS), or its row is full (TOO_LARGE) or purged (TOO_LATE). COLUMBA_OK: nothing
+     * such. */
     enum columba_error verdict;
     op_next *done;
     const struct message *message; /* what they were asked, in the operation's arena */

@@ -66,6 +66,22 @@ static struct key_bytes row_key_of(const struct collecting *collecting, struct s
     return row_key_encode(&key);
 }
 
+/* A merge cannot remove cells, so the row is dropped and written again, in one batch. */
+static bool row_trim(struct core *core, struct slice key, struct slice row,
+                     const struct garbage_times *times)
+{
+    uint8_t *buffer = effects_allocate(&core->effects, row.size);
+    struct effect_node **before = core->effects.last_next;
+    if (buffer == NULL || !batch_write(core, EFFECT_DROP, key, slice_of(NULL, 0))) {
+        return false;
+    }
+    if (!batch_write(core, EFFECT_MERGE, key, row_without_garbage(row, times, buffer))) {
+        effects_cut(&core->effects, before);
+        return false;
+    }
+    return true;
+}
+
 /* True: there were some, and all of them are gathered. */
 static enum columba_error rows_drop(struct core *core, const struct collecting *collecting,
                                     struct slice packed, uint32_t *out_dropped)
@@ -75,12 +91,15 @@ static enum columba_error rows_drop(struct core *core, const struct collecting *
     packed_reader_init(&reader, packed);
     while (packed_reader_next(&reader, &row)) {
         struct key_bytes key = row_key_of(collecting, row.clustering);
-        if (!row_is_garbage(key_slice(&key), row.row, &collecting->times) ||
-            !is_as_it_was_read(core, collecting, row.clustering) ||
+        const bool is_garbage = row_is_garbage(key_slice(&key), row.row, &collecting->times);
+        const bool is_trimmed = !is_garbage && !core->disk_is_full &&
+                                row_has_garbage(key_slice(&key), row.row, &collecting->times);
+        if (!(is_garbage || is_trimmed) || !is_as_it_was_read(core, collecting, row.clustering) ||
             is_to_be_told(core, collecting, row.clustering)) {
             continue;
         }
-        if (!batch_write(core, EFFECT_DROP, key_slice(&key), slice_of(NULL, 0))) {
+        if (is_trimmed ? !row_trim(core, key_slice(&key), row.row, &collecting->times)
+                       : !batch_write(core, EFFECT_DROP, key_slice(&key), slice_of(NULL, 0))) {
             return ERR_NO_MEMORY;
         }
         ++*out_dropped;

@@ -8,6 +8,7 @@
 #include "node/core/machine/partition.h"
 #include "node/core/state.h"
 #include "node/store/row/key.h"
+#include "node/store/row/purge.h"
 #include "node/store/row/row.h"
 
 /* A fragment that waits for its row: the state of its operation. */
@@ -25,6 +26,10 @@ bool growth_row(struct slice packed, struct packed_row *out_row)
     packed_reader_init(&reader, packed);
     while (packed_reader_next(&reader, out_row)) {
         if (row_growth_bytes(out_row->row) > 0) {
+            return true;
+        }
+        /* A write that was judged without the fence must be durable before the fence is. */
+        if (out_row->table == TABLE_WIDE && purge_marks_of(out_row->row).fence != 0) {
             return true;
         }
     }

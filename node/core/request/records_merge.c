@@ -17,6 +17,7 @@
 #include "node/core/task/cleanup/erasure_mark.h"
 #include "node/store/row/message_end.h"
 #include "proto/change.h"
+#include "node/store/row/purge.h"
 #include "proto/encryption.h"
 
 /* In flight for one request. */
@@ -341,6 +342,11 @@ static enum columba_error record_add(struct core *core, struct op *op, const str
         (row_find(row, COLUMN_CONVERSATION_ENCRYPTION, &cell) ||
          row_find(row, COLUMN_CONVERSATION_ENCRYPTION_CHANGED, &cell))) {
         *problem = "a record needs cluster format 22: run `columbactl upgrade finalize`";
+        return ERR_NOT_SUPPORTED;
+    }
+    if (core->format < PURGE_SINCE && record->type == TABLE_WIDE &&
+        purge_marks_of(row).fence != 0) {
+        *problem = "a record needs cluster format 23: run `columbactl upgrade finalize`";
         return ERR_NOT_SUPPORTED;
     }
     const struct fetch_key *added = row_fetch_add(op, key_slice(&key));

@@ -19,8 +19,9 @@
 
 #include "base/assert.h"
 #include "node/core/coordinator/call_order.h"
-#include "node/core/coordinator/read/read.h"
+#include "node/core/coordinator/read/read_one.h"
 #include "node/core/coordinator/rows/registers.h"
+#include "node/core/coordinator/rows/wide_purge.h"
 #include "node/core/coordinator/rows/wide_row.h"
 #include "node/core/coordinator/write.h"
 #include "node/core/machine/answer.h"
@@ -30,6 +31,7 @@
 #include "node/core/request/table.h"
 #include "node/core/request/wide.h"
 #include "node/core/state.h"
+#include "node/store/row/purge.h"
 #include "node/store/row/row.h"
 #include "proto/sharing.h"
 #include "proto/wide.h"
@@ -121,18 +123,10 @@ static void change_answer(struct core *core, struct op *op)
 static void row_read(struct core *core, struct op *op, enum consistency level, op_next *done)
 {
     const struct change *change = op->request;
-    const struct slice key = change->asked.key;
-    uint8_t behind[WIDE_KEY_MAX_BYTES + 1] = {0};
-    COLUMBA_ASSERT(key.size < sizeof(behind) && !op->may_be_applied);
-    memcpy(behind, key.data, key.size);
-    const struct message_read query = {.table = TABLE_WIDE,
-                                       .begin = key,
-                                       .end = slice_of(behind, key.size + 1),
-                                       .limit_rows = 1,
-                                       .limit_bytes = WIDE_PAGE_MAX_BYTES};
+    COLUMBA_ASSERT(!op->may_be_applied);
     struct partition partition =
         partition_of(&core->cluster, PARTITION_WIDE, &change->asked.partition);
-    read_start(core, op, &partition, &query, level, done);
+    read_wide_row(core, op, &partition, change->asked.key, level, done);
 }
 
 static void register_read(struct core *core, struct op *op, op_next *done)
@@ -307,7 +301,9 @@ static uint64_t replaced_stamp(const struct change *change, struct slice stored)
     }
     const uint64_t present = presence_stamp(stored);
     const uint64_t replaced = call_order_replaced(TABLE_WIDE, stored, change->fragment);
-    return present > replaced ? present : replaced;
+    const uint64_t kept = present > replaced ? present : replaced;
+    const uint64_t purged = purge_marks_of(stored).horizon; /* a tombstone may have been there */
+    return kept > purged ? kept : purged;
 }
 
 static bool has_ttl(struct slice columns)
@@ -333,6 +329,15 @@ static uint64_t stamp_choose(struct core *core, const struct change *change, uin
     return keeps_time ? called : now;
 }
 
+static void room_made(struct core *core, struct op *op)
+{
+    if (op->status.error == COLUMBA_OK) {
+        register_read(core, op, register_heard);
+    } else {
+        change_fail(core, op);
+    }
+}
+
 static void change_propose(struct core *core, struct op *op)
 {
     const struct change *change = op->request;
@@ -347,6 +352,11 @@ static void change_propose(struct core *core, struct op *op)
     }
     const struct slice stored = change->row;
     enum columba_error error = fragment_make(core, op, stamp_choose(core, change, newest));
+    if (error == ERR_TOO_LARGE && core->format >= PURGE_SINCE) {
+        wide_purge(core, op, &change->asked.partition, change->asked.key, change->fragment,
+                   room_made);
+        return;
+    }
     if (error != COLUMBA_OK) {
         change_refuse(core, op, error, error == ERR_TOO_LARGE ? WIDE_ROW_IS_FULL : "");
         return;
@@ -448,9 +458,7 @@ static void change_begin(struct core *core, const struct event *event,
     if (event->request.message->type == MESSAGE_WIDE_CHANGE) {
         change->call = call_time_of(core, event);
     }
-    /* The latch of the register's own id is its acceptor's. */
-    struct id latch = change->register_id;
-    latch.bytes[0] ^= 1u;
+    const struct id latch = wide_row_latch(&asked->partition, asked->key);
     if (!op_keep(op, asked->key, &change->asked.key) ||
         !op_keep(op, asked->columns, &change->asked.columns) ||
         !op_keep(op, asked->has, &change->asked.has) ||

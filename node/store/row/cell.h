@@ -30,6 +30,7 @@ struct checked_row {
     uint32_t cells;
     uint8_t table;
     uint64_t deleted; /* of a wide row: the stamp of its deletion, once that was read */
+    uint64_t hidden;  /* in a merge: another version's horizon, which is higher (purge.h) */
 };
 
 enum checked_step { CHECKED_CELL, CHECKED_END, CHECKED_CORRUPT };

@@ -1,9 +1,11 @@
 #include "node/store/row/garbage_row.h"
 
+#include "base/assert.h"
 #include "base/hlc.h"
 #include "node/store/row/erased.h"
 #include "node/store/row/key.h"
 #include "node/store/row/message_end.h"
+#include "node/store/row/purge.h"
 #include "node/store/row/row.h"
 
 /* Acts have rows in the same table, and stay: they are few, and an outbox needs them. */
@@ -23,6 +25,8 @@ static bool cell_is_gone(const struct cell *cell, uint64_t unix_ms)
 {
     switch (cell->column) {
     case COLUMN_WIDE_DELETED:
+    case COLUMN_WIDE_FENCE:
+    case COLUMN_WIDE_HORIZON:
         return hlc_unix_ms(cell->timestamp) <= unix_ms;
     case COLUMN_WIDE_LAST:
     case COLUMN_WIDE_ELEMENT:
@@ -72,4 +76,38 @@ bool row_is_garbage(struct slice key, struct slice row, const struct garbage_tim
     default:
         return false;
     }
+}
+
+bool row_has_garbage(struct slice key, struct slice row, const struct garbage_times *times)
+{
+    struct row_reader reader;
+    struct cell cell;
+    if (row_key_table(key) != TABLE_WIDE || times->recorded_ms == 0 ||
+        !row_reader_init(&reader, row)) {
+        return false;
+    }
+    while (row_reader_next(&reader, &cell)) {
+        if (cell_can_be_purged(&cell) && cell_is_gone(&cell, times->recorded_ms)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+struct slice row_without_garbage(struct slice row, const struct garbage_times *times,
+                                 uint8_t *buffer)
+{
+    struct row_reader reader;
+    struct row_writer rest;
+    struct cell cell;
+    const bool is_row = row_reader_init(&reader, row);
+    COLUMBA_ASSERT(is_row);
+    row_writer_init(&rest, buffer, row.size);
+    while (row_reader_next(&reader, &cell)) {
+        if (!cell_can_be_purged(&cell) || !cell_is_gone(&cell, times->recorded_ms)) {
+            row_writer_cell(&rest, &cell);
+        }
+    }
+    COLUMBA_ASSERT(rest.cells > 0 && !rest.writer.failed);
+    return row_writer_done(&rest);
 }

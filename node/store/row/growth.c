@@ -1,5 +1,6 @@
 /* How far a row may grow by cells with sub-keys (row.h). */
 #include "base/limits.h"
+#include "node/store/row/purge.h"
 #include "node/store/row/row.h"
 
 size_t row_growth_bytes(struct slice row)
@@ -45,6 +46,9 @@ enum columba_error row_growth_judge(uint8_t table, struct slice row, struct slic
     struct slice merged = fragment;
     if (row_growth_bytes(fragment) == 0) {
         return COLUMBA_OK;
+    }
+    if (table == TABLE_WIDE && !purge_fence_allows(row, fragment)) {
+        return ERR_TOO_LATE;
     }
     if (row.size > 0) {
         const struct slice versions[] = {row, fragment};

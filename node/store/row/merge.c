@@ -8,6 +8,7 @@
 #include "base/assert.h"
 #include "node/store/row/cell.h"
 #include "node/store/row/erased.h"
+#include "node/store/row/purge.h"
 
 struct row_limits row_limits_of(uint8_t table)
 {
@@ -71,7 +72,12 @@ struct merge {
 /* Reads the version's next cell; a version at its end leaves the merge. */
 static bool version_advance(struct merge *merge, size_t i)
 {
-    enum checked_step step = checked_row_next(&merge->versions[i]);
+    struct checked_row *version = &merge->versions[i];
+    enum checked_step step;
+    do {
+        step = checked_row_next(version);
+    } while (version->hidden != 0 && step == CHECKED_CELL && cell_can_be_purged(&version->cell) &&
+             version->cell.timestamp <= version->hidden);
     if (step == CHECKED_END) {
         merge->versions[i] = merge->versions[--merge->count];
     }
@@ -81,10 +87,17 @@ static bool version_advance(struct merge *merge, size_t i)
 static bool merge_open(struct merge *merge, const struct slice *versions, size_t count)
 {
     COLUMBA_ASSERT(merge->count == 0 && count <= MERGE_FAN_IN);
+    uint64_t horizons[MERGE_FAN_IN];
+    uint64_t highest = 0;
+    for (size_t i = 0; merge->table == TABLE_WIDE && i < count; i++) {
+        horizons[i] = purge_marks_of(versions[i]).horizon;
+        highest = horizons[i] > highest ? horizons[i] : highest;
+    }
     for (size_t i = 0; i < count; i++) {
         if (!checked_row_init(&merge->versions[merge->count], merge->table, versions[i])) {
             return false;
         }
+        merge->versions[merge->count].hidden = highest != 0 && horizons[i] < highest ? highest : 0;
         merge->count++;
         if (!version_advance(merge, merge->count - 1)) {
             return false;

@@ -176,6 +176,10 @@ static bool cell_is_left(struct checked_row *row, const struct cell *cell)
         row->deleted = cell->timestamp;
         return cell->timestamp > 0 && cell->expires_at_ms == 0;
     }
+    const bool is_mark = cell->column == COLUMN_WIDE_FENCE || cell->column == COLUMN_WIDE_HORIZON;
+    if (is_mark && (cell->timestamp == 0 || cell->expires_at_ms != 0)) {
+        return false;
+    }
     return row->deleted == 0 || !cell_is_deleted(row->table, cell, row->deleted);
 }
 

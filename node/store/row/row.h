@@ -105,9 +105,9 @@ size_t row_growth_bytes(struct slice row);
 size_t row_growth_max(uint8_t table, unsigned replicas);
 /*
  * Whether a replica whose row is `row` (empty: it has none) may take the fragment: ERR_TOO_LARGE if
- * that left the row with more than `most_bytes` of cells with sub-keys. ERR_CORRUPT,
- * ERR_NO_MEMORY as row_merge. The row must be what the replica has with all it took before.
- * What another replica took (a repair, a hint) is not judged again.
+ * that left the row with more than `most_bytes` of cells with sub-keys, and ERR_TOO_LATE behind a
+ * purge fence (purge.h). ERR_CORRUPT, ERR_NO_MEMORY as row_merge. The row must be what the replica
+ * has with all it took before. What another replica took (a repair, a hint) is not judged again.
  *
  * Why a row stays under ROW_MAX_BYTES, however its replicas are merged: take the cells of the
  * merged row, each as what the replica took that took it first. When a replica took its last one,

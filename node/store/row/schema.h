@@ -177,7 +177,10 @@
     X(WIDE, LAST, 3, LWW, 1, 1 + WIDE_VALUE_MAX_BYTES, NAME) /* after a byte: wide_mark */         \
     X(WIDE, FIRST, 4, FIRST, 0, WIDE_VALUE_MAX_BYTES, NAME)                                        \
     X(WIDE, GREATEST, 5, MAX, 0, WIDE_VALUE_MAX_BYTES, NAME)                                       \
-    X(WIDE, ELEMENT, 6, LWW, 1, 1, ELEMENT) /* of a set: is it in there? wide_mark */
+    X(WIDE, ELEMENT, 6, LWW, 1, 1, ELEMENT) /* of a set: is it in there? wide_mark */              \
+    /* These two stay the last columns (purge.h). */                                               \
+    X(WIDE, FENCE, 7, LWW, 0, 0, NONE)                                                             \
+    X(WIDE, HORIZON, 8, LWW, 0, 0, NONE)
 
 /* Before the value of LAST and ELEMENT. Of one stamp the removal wins. */
 enum wide_mark { WIDE_IS_SET = 0, WIDE_IS_REMOVED = 1 };

@@ -240,8 +240,10 @@ static bool is_newest(struct scan_state *state, struct slice key)
 static bool garbage_visit(void *context, struct slice key, struct slice value)
 {
     struct scan_state *state = context;
+    const struct garbage_times *times = &state->query->garbage;
     bool may_go = state->query->finds_all ||
-                  (!is_newest(state, key) && row_is_garbage(key, value, &state->query->garbage));
+                  (!is_newest(state, key) && row_is_garbage(key, value, times)) ||
+                  row_has_garbage(key, value, times);
     if (state->looked == state->query->limit_rows ||
         (may_go && state->row_count == garbage_keys_max(state->query))) {
         writer_sized(&state->out, key);

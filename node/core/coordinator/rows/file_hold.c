@@ -4,7 +4,7 @@
 #include "node/core/coordinator/levels.h"
 #include "node/core/coordinator/read/read_one.h"
 #include "node/core/coordinator/rows/wide_row.h"
-#include "node/core/coordinator/write.h"
+#include "node/core/coordinator/rows/wide_store.h"
 #include "node/core/machine/clock.h"
 #include "node/core/state.h"
 #include "proto/sharing.h"
@@ -82,10 +82,7 @@ static void rows_check(struct core *core, struct op *op)
             return;
         }
     }
-    const struct partition partition =
-        partition_of(&core->cluster, PARTITION_WIDE, &write->partition);
-    write_start(core, op, &partition, &(struct message_write){.packed = write->packed},
-                level_for_writing(core, op, &write->partition), write->done);
+    wide_store(core, op, &write->partition, write->packed, write->done);
 }
 
 void guarded_write_start(struct core *core, struct op *op)

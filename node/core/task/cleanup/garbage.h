@@ -3,7 +3,8 @@
  * over as it comes and no other body takes its id (node/store/row/message_end.h). They go for good
  * when every replica has had them: when the range is repaired through a later time (repair_map.h).
  * So do the records of changes, when everybody was told of them long ago, and rows of an
- * application's that were removed or have expired as long ago.
+ * application's that were removed or have expired as long ago. A row that lives on loses such
+ * columns.
  *
  * Who keeps a hint need not be a replica, and then holds nothing up by being away. So all of these
  * stay for longer than a hint lives (hint_life_ms).

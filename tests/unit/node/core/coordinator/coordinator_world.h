@@ -191,6 +191,7 @@ int test_coordinator_excess(void);
 int test_coordinator_inbox(void);
 int test_coordinator_idle(void);
 int test_coordinator_node(void);
+int test_coordinator_purges(void);
 int test_coordinator_reads(void);
 int test_coordinator_rows(void);
 int test_coordinator_sessions(void);

@@ -572,10 +572,10 @@ int main(void)
     };
     return cmocka_run_group_tests(tests, NULL, NULL) + test_coordinator_acts() +
            test_coordinator_channels() + test_coordinator_devices() + test_coordinator_node() +
-           test_coordinator_reads() + test_coordinator_rows() + test_coordinator_sessions() +
-           test_coordinator_following() + test_coordinator_steps() + test_coordinator_owners() +
-           test_coordinator_messages() + test_coordinator_replicas() + test_coordinator_races() +
-           test_coordinator_refusals() + test_coordinator_places() + test_coordinator_edges() +
-           test_coordinator_clocks() + test_coordinator_rings() + test_coordinator_excess() +
-           test_coordinator_inbox() + test_coordinator_idle();
+           test_coordinator_reads() + test_coordinator_rows() + test_coordinator_purges() +
+           test_coordinator_sessions() + test_coordinator_following() + test_coordinator_steps() +
+           test_coordinator_owners() + test_coordinator_messages() + test_coordinator_replicas() +
+           test_coordinator_races() + test_coordinator_refusals() + test_coordinator_places() +
+           test_coordinator_edges() + test_coordinator_clocks() + test_coordinator_rings() +
+           test_coordinator_excess() + test_coordinator_inbox() + test_coordinator_idle();
 }

@@ -462,6 +462,42 @@ static void rows_go_when_all_of_them_went_long_ago(void **state)
     assert_int_equal(rows_count(0, wide_count), 2);
 }
 
+static bool cells_count(void *context, struct slice key, struct slice row)
+{
+    struct row_reader reader;
+    struct cell cell;
+    const bool is_wide = row_key_table(key) == TABLE_WIDE && row_reader_init(&reader, row);
+    while (is_wide && row_reader_next(&reader, &cell)) {
+        ++*(uint32_t *)context;
+    }
+    return true;
+}
+
+static void a_row_that_stays_loses_the_columns_that_went_long_ago(void **state)
+{
+    (void)state;
+    struct wide_column column = {.kind = WIDE_LAST, .name = slice_of_text("stays")};
+    row_write("row", &column, 0);
+    column.name = slice_of_text("expires");
+    column.expires_ms = 1000;
+    row_write("row", &column, 0);
+    struct wide_column element = {.kind = WIDE_ELEMENT,
+                                  .is_removed = true,
+                                  .name = slice_of_text("set"),
+                                  .value = slice_of_text("early")};
+    row_write("row", &element, 0);
+    days_pass(30);
+    assert_int_equal(rows_count(AWAY, cells_count), 3);
+    element.value = slice_of_text("late");
+    row_write("row", &element, 0);
+    days_pass(31);
+    for (uint16_t i = 0; i < RACE_NODES; i++) {
+        assert_int_equal(rows_count(i, cells_count), 2);
+    }
+    days_pass(31);
+    assert_int_equal(rows_count(AWAY, cells_count), 1);
+}
+
 /* ---- hints that come late ---- */
 
 /* As if their coordinator were away, and no replica of what they hold: it holds nothing up. */
@@ -642,6 +678,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_record_stays_while_an_outbox_has_to_tell_of_it,
                                         begin_empty, end),
         cmocka_unit_test_setup_teardown(an_edit_of_a_clock_far_behind_is_made, begin_empty, end),
+        cmocka_unit_test_setup_teardown(a_row_that_stays_loses_the_columns_that_went_long_ago,
+                                        begin_empty, end),
         cmocka_unit_test_setup_teardown(rows_go_when_all_of_them_went_long_ago, begin_empty, end),
         cmocka_unit_test_setup_teardown(a_late_hint_brings_no_removed_row_back, begin_empty, end),
         cmocka_unit_test_setup_teardown(a_removal_stays_until_all_were_compared, begin_empty, end),
