@@ -400,12 +400,13 @@ const struct tool_command command_table[] = {
         .name = "import",
         .run = import_command,
         .summary = "import a chat log",
-        .usage = "FILE [--format FORMAT] [--dry-run] [--live]",
+        .usage = "FILE [--format FORMAT] [--dry-run] [--live]\n"
+                 "FILE --table NAME --partition-key NAME,... [OPTION...]",
         .text =
             "Imports the messages of a chat log of any size. FILE may be a folder, an archive or "
             "compressed; - is standard input. The format is detected: jsonl (one object per line, "
             "with conversation, sender, ts_ms and text), csv (a messages table), slack, telegram, "
-            "whatsapp or irc.\n"
+            "whatsapp or irc. With --table, any CSV table is imported as rows.\n"
             "To resume an import, run it again: stored messages are kept. Import overlapping files "
             "one after the other, not concurrently.",
         .examples = "columba import chat.jsonl\n"
@@ -416,8 +417,11 @@ const struct tool_command command_table[] = {
         .run = verify_command,
         .summary = "compare a chat log with what the cluster stores",
         .usage = "FILE [--format FORMAT]",
-        .text = "Reads every conversation of FILE back from the cluster and reports missing, extra "
-                "and different messages, and missing and extra members.",
+        .text =
+            "Reads every conversation of FILE back from the cluster and reports missing, extra "
+            "and different messages, and missing and extra members. For a table with a status or "
+            "--inbox, it also compares receipts and unread counts. With --table, it compares "
+            "rows.",
         .examples = "columba verify chat.jsonl",
     },
     {

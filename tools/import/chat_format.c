@@ -165,7 +165,8 @@ static enum format_id format_detect(struct chat_reading *reading)
     const struct input *input = reading->input;
     const struct csv_options *csv = &reading->options->csv;
     enum format_id found = UNKNOWN;
-    if (csv->columns || csv->header || csv->separator || csv->dialect) {
+    if (csv->columns || csv->header || csv->separator || csv->dialect || csv->inbox ||
+        csv->statuses) {
         return is_json_table(reading) ? JSON_TABLE : CSV;
     }
     for (enum format_id id = WHATSAPP; input->is_collection && id >= SLACK; id--) {

@@ -53,7 +53,8 @@ bool chat_irc_is_event(const char *sender, const char *text);
 /* Reports which --column options would make a table of JSON lines like this one. */
 void chat_json_table_advise(struct chat_reading *reading, const char *line);
 
-/* Of --column and --dialect. */
+/* Of --column, --status and --dialect. */
+bool chat_csv_status_is_valid(const char *mapping);
 bool chat_csv_mapping_is_valid(const char *mapping);
 bool chat_csv_dialect_exists(const char *name);
 

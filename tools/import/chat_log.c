@@ -139,17 +139,20 @@ static void rows_order_by_id(struct chat_conversation *conversation)
           row_order);
 }
 
-static bool is_repeated(const struct chat_message *messages, size_t count,
-                        const struct chat_message *row)
+/* The earlier row keeps the lower status: a group's table can have a row for each recipient. */
+static bool is_repeated(struct chat_message *messages, size_t count, const struct chat_message *row)
 {
     for (size_t back = 1; row->source_id && back <= count && back <= REPEAT_DISTANCE_MAX &&
                           messages[count - back].ts_ms == row->ts_ms;
          back++) {
-        const struct chat_message *earlier = &messages[count - back];
+        struct chat_message *earlier = &messages[count - back];
         if (earlier->sender == row->sender && earlier->source_id &&
             strcmp(earlier->source_id, row->source_id) == 0 &&
             slice_equal(slice_of(earlier->text, earlier->text_bytes),
                         slice_of(row->text, row->text_bytes))) {
+            if (earlier->status == 0 || (row->status != 0 && row->status < earlier->status)) {
+                earlier->status = row->status;
+            }
             return true;
         }
     }

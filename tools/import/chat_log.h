@@ -69,6 +69,7 @@ struct chat_message {
     uint32_t log_number;  /* of the input's file that it is from */
     uint32_t merged_logs; /* a bit for each file, modulo 32, that has had this message too */
     uint8_t type;
+    uint8_t status;          /* enum columba_receipt_status; 0: not said */
     bool has_own_id;         /* Columba's: it stays */
     bool has_foreign_id;     /* its hash is of that, not of its text */
     bool is_stored;          /* with the same content, so it is not sent again */
@@ -157,6 +158,7 @@ struct chat_log {
     bool is_named_by_option;
     bool pairs_edits; /* an edited message has no id, and is recognised by sender and time */
     bool is_table;    /* its rows have no order, and their ids are kept as columns */
+    bool has_states;  /* it says what was delivered or read: table/chat_state.h */
     bool has_replies;
     bool has_failed;
     bool is_rewound;                /* everything about it has been reported */
@@ -167,6 +169,7 @@ struct chat_log {
     json_t *renames;                /* what is known of names that are stored otherwise */
     struct chat_parts *parts;       /* NULL: it is all in memory */
     struct disk_table *earlier_ids; /* of this conversation's earlier parts; may be NULL */
+    struct disk_table *inbox;       /* table/inbox_table.h; may be NULL */
 };
 
 enum chat_remark {
@@ -187,7 +190,10 @@ struct csv_options {
     char *header;   /* column names, separated by commas */
     char *dialect;
     char *time_format;
-    char *nulls; /* separated by commas */
+    char *nulls;     /* separated by commas */
+    char **statuses; /* "WORD=STATUS", ending with NULL */
+    char *inbox;     /* path of the table with the unread counts */
+    int is_all_read;
     char separator;
     enum csv_content content;
 };

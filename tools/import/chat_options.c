@@ -142,6 +142,22 @@ static bool check_csv(struct chat_options *options)
                        csv->content != CSV_CONTENT_UNSET, "text, hex or base64");
 }
 
+static bool check_states(struct chat_options *options)
+{
+    const struct csv_options *csv = &options->csv;
+    for (char **status = csv->statuses; status && *status; status++) {
+        if (!check_value(options->tool, "--status", *status, chat_csv_status_is_valid(*status),
+                         "WORD=sent, WORD=delivered or WORD=read")) {
+            return false;
+        }
+    }
+    if (csv->is_all_read && (csv->inbox || csv->statuses)) {
+        tool_wrong(options->tool, "--all-read excludes --inbox and --status");
+        return false;
+    }
+    return true;
+}
+
 static bool check_all(struct chat_options *options, struct chat_log_options *how)
 {
     struct tool *tool = options->tool;
@@ -209,10 +225,10 @@ static uint64_t media_max_bytes(const struct chat_options *options, const struct
     return tool->bucket_url ? COLUMBA_FILE_MAX_BYTES : COLUMBA_ATTACHMENT_MAX_BYTES;
 }
 
-bool chat_options_read(struct chat_options *options, struct tool *tool, const char *path,
-                       struct chat_log *log, enum tool_exit *out_exit)
+bool chat_options_check(struct chat_options *options, struct tool *tool, const char *path,
+                        const struct chat_log *log, struct chat_log_options *out_how)
 {
-    struct chat_log_options how = {
+    *out_how = (struct chat_log_options){
         .path = path,
         .conversation = options->conversation,
         .adds_edits = options->adds_edits != 0,
@@ -230,9 +246,16 @@ bool chat_options_read(struct chat_options *options, struct tool *tool, const ch
     options->path = path;
     options->log = log;
     tool->timeout_ms = tool->timeout_ms > 0 ? tool->timeout_ms : TIMEOUT_MS;
+    return check_all(options, out_how) && check_states(options);
+}
+
+bool chat_options_read(struct chat_options *options, struct tool *tool, const char *path,
+                       struct chat_log *log, enum tool_exit *out_exit)
+{
+    struct chat_log_options how;
     *out_exit = TOOL_USAGE;
     *log = (struct chat_log){0};
-    if (!check_all(options, &how)) {
+    if (!chat_options_check(options, tool, path, log, &how)) {
         return false;
     }
     progress_begin("reading and sorting", 0);
@@ -251,6 +274,10 @@ bool chat_options_read(struct chat_options *options, struct tool *tool, const ch
                  path);
     } else if (is_read && log->conversation_count == 0 && options->bad_lines == 0) {
         tool_say(tool, "%s: it contains no messages", path);
+    }
+    if (is_read && !log->is_table && (how.csv.inbox || how.csv.statuses)) {
+        tool_wrong(tool, "--inbox and --status apply only to a table of messages");
+        return false;
     }
     *out_exit = TOOL_FAILED;
     return is_read && check_renames(options, "--rename-user", options->user_names) &&
@@ -289,4 +316,9 @@ void chat_options_clear(struct chat_options *options)
     free(options->csv.dialect);
     free(options->csv.time_format);
     free(options->csv.nulls);
+    free(options->csv.inbox);
+    list_free(options->csv.statuses);
+    free(options->table);
+    free(options->partition_key);
+    free(options->row_key);
 }

@@ -27,6 +27,9 @@ struct chat_options {
     char *memory;
     char *separator;
     char *content_encoding;
+    char *table; /* these three make the file rows */
+    char *partition_key;
+    char *row_key;
     struct csv_options csv;
     struct chat_membership membership;
     enum chat_files files;
@@ -86,6 +89,20 @@ struct chat_options {
      "apple (default: detected)", "PATTERN"}, \
     {"content-encoding", 0, POPT_ARG_STRING, &(options)->content_encoding, 0, \
      "csv: text (default), or hex or base64 for a binary content column", "NAME"}, \
+    {"inbox", 0, POPT_ARG_STRING, &(options)->csv.inbox, 0, \
+     "csv: take unread counts and members from this table of user_id, conversation_id and " \
+     "unread_count", "FILE"}, \
+    {"status", 0, POPT_ARG_ARGV, &(options)->csv.statuses, 0, \
+     "csv: this value of the status column means sent, delivered or read; repeatable", \
+     "WORD=STATUS"}, \
+    {"all-read", 0, POPT_ARG_NONE, &(options)->csv.is_all_read, 0, \
+     "csv: every message is read, whatever its status", NULL}, \
+    {"table", 0, POPT_ARG_STRING, &(options)->table, 0, \
+     "csv: FILE holds rows of this table instead of messages", "NAME"}, \
+    {"partition-key", 0, POPT_ARG_STRING, &(options)->partition_key, 0, \
+     "with --table: the columns of the partition key", "NAME,..."}, \
+    {"row-key", 0, POPT_ARG_STRING, &(options)->row_key, 0, \
+     "with --table: the clustering columns (default: one row in each partition)", "NAME,..."}, \
     {"sort-memory", 0, POPT_ARG_STRING, &(options)->memory, 0, \
      "memory for messages; larger input is sorted in TMPDIR (default 64)", "MIB"}, \
     {"max-expansion", 0, POPT_ARG_STRING, &(options)->expansion_max, 0, \
@@ -94,6 +111,10 @@ struct chat_options {
      "sort out-of-order messages without a warning", NULL}
 /* clang-format on */
 
+/* The part of chat_options_read before the reading, for a file that is read in another way. `log`
+ * gives the unit of its messages. False: an option is wrong (said). */
+bool chat_options_check(struct chat_options *options, struct tool *tool, const char *path,
+                        const struct chat_log *log, struct chat_log_options *out_how);
 /* Reads the file, with messages, and gives the tool more time for its calls unless --timeout has
  * told it. False: the file cannot be read, or an option is wrong: *out_exit. */
 bool chat_options_read(struct chat_options *options, struct tool *tool, const char *path,

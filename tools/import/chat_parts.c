@@ -293,6 +293,10 @@ void chat_log_clear(struct chat_log *log)
         free(log->parts);
     }
     log_free(log);
+    if (log->inbox) {
+        disk_table_clear(log->inbox);
+        free(log->inbox);
+    }
     export_files_destroy(log->files);
     json_decref(log->profiles);
     json_decref(log->users);

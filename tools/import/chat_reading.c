@@ -224,6 +224,7 @@ static bool entry_add(struct chat_reading *reading, const char *conversation,
     message.envelope = message.source_reply_to && !entry->envelope ? &for_reply : entry->envelope;
     message.ts_ms = (uint64_t)entry->ts_ms;
     message.type = entry->type ? entry->type : COLUMBA_TYPE_TEXT;
+    message.status = entry->status;
     message.line = entry->line;
     message.hash = hash_of(entry, entry->text, message.sender);
     if (entry->legacy_text.data && !slice_equal(entry->legacy_text, entry->text)) {

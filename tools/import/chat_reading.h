@@ -40,7 +40,8 @@ struct chat_entry {
     struct slice source_type; /* the name of a type that Columba lacks */
     const struct columba_envelope *envelope; /* NULL: nothing beside the text */
     int64_t ts_ms;
-    uint8_t type; /* 0: text */
+    uint8_t type;   /* 0: text */
+    uint8_t status; /* as in struct chat_message */
     enum chat_media media;
     bool is_ciphertext;
     bool stores_caption; /* in place of `text`, which still makes the id */

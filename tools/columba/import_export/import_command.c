@@ -1,11 +1,13 @@
 /*
  * import FILE reads the file, checks it against what is stored (import_plan.h) and writes it
  * (import_writing.h). import_report.h has what it prints. With --live: live_import.h.
+ * With --table: import_rows.h.
  */
 #include <stdlib.h>
 #include <string.h>
 
 #include "tools/columba/columba_commands.h"
+#include "tools/columba/import_export/import_rows.h"
 #include "tools/columba/import_export/import_writing.h"
 #include "tools/columba/import_export/live_import.h"
 #include "tools/import/chat_options.h"
@@ -23,6 +25,7 @@ struct import_way {
     int is_live;
     int admits_senders;
     int skips_files;
+    int replaces;
     char *readers;
     char *overlap;
     char *rate;
@@ -77,6 +80,18 @@ static bool cluster_is_there(struct tool *tool)
     return is_there;
 }
 
+static enum tool_exit rows_run(struct tool *tool, struct chat_options *options,
+                               const struct import_way *way)
+{
+    if (way->is_live || way->readers || way->overlap) {
+        return tool_wrong(tool, "--live, --readers and --overlap do not apply with --table");
+    }
+    if (way->is_dry) {
+        return import_rows(tool, options, IMPORT_ROWS_DRY_RUN);
+    }
+    return import_rows(tool, options, way->replaces ? IMPORT_ROWS_REPLACE : IMPORT_ROWS_ADD);
+}
+
 static enum tool_exit run(struct import_plan *plan, struct chat_options *options,
                           const struct import_way *way)
 {
@@ -101,7 +116,18 @@ static enum tool_exit run(struct import_plan *plan, struct chat_options *options
         return tool_wrong(
             tool, "--all-senders applies only with --live, and without --dry-run or --not-member");
     }
-    if (!way->is_live && full_import_applies(tool, options->formats)) {
+    if (import_rows_applies(options)) {
+        return rows_run(tool, options, way);
+    }
+    if (way->replaces) {
+        return tool_wrong(tool, "--replace applies only with --table");
+    }
+    const bool names_states = options->csv.inbox || options->csv.statuses;
+    if (way->is_live && names_states) {
+        return tool_wrong(tool, "--inbox and --status do not apply with --live");
+    }
+    options->csv.is_all_read |= way->is_live;
+    if (!way->is_live && !names_states && full_import_applies(tool, options->formats)) {
         if (options->membership.members || options->membership.others) {
             return tool_wrong(tool, "--member and --not-member apply only to WhatsApp exports");
         }
@@ -166,6 +192,8 @@ enum tool_exit import_command(struct tool *tool, int argc, const char **argv)
          "messages that look new but are like stored ones: add or skip (default: stop if many may "
          "be duplicates)",
          "WHAT"},
+        {"replace", 0, POPT_ARG_NONE, &way.replaces, 0,
+         "with --table: overwrite stored rows that differ from FILE (default: keep them)", NULL},
         {"without-files", 0, POPT_ARG_NONE, &way.skips_files, 0,
          "telegram, whatsapp: upload no files; messages keep the files' names", NULL},
         {"live", 0, POPT_ARG_NONE, &way.is_live, 0,

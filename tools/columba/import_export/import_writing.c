@@ -11,6 +11,7 @@
 #include "tools/columba/import_export/import_files.h"
 #include "tools/columba/import_export/import_overlaps.h"
 #include "tools/columba/import_export/import_profiles.h"
+#include "tools/columba/import_export/import_states.h"
 #include "tools/common/progress.h"
 #include "tools/import/alignment/chat_history.h"
 #include "tools/import/chat_columns.h"
@@ -30,6 +31,7 @@ struct import {
     struct chat_log *log;
     struct flight *flight;
     struct import_files files;
+    struct import_states states;
     bool *has_failed; /* of each conversation */
     bool *is_channel; /* of each conversation */
     uint64_t progress;
@@ -517,20 +519,27 @@ static void send_inbox_rows(struct import *import)
     import->row_count = 0;
 }
 
-static void add_inbox_row(struct import *import, size_t number, const struct chat_member *member)
+/* Returns whether a table leaves the member unread messages. */
+static bool add_inbox_row(struct import *import, size_t number, const struct chat_member *member)
 {
     const struct chat_conversation *conversation = &import->log->conversations[number];
     struct columba_id newest = conversation->messages[conversation->message_count - 1].id;
+    struct chat_state state = {.read_up_to = member->has_marker ? member->marker : newest};
+    if (import->log->has_states &&
+        !member_states_find(&import->states.members, conversation->name, member->name, &state)) {
+        return false;
+    }
     import->row_owners[import->row_count] = number;
     import->rows[import->row_count++] =
         (struct columba_import_inbox){.user = member->name,
                                       .conversation = conversation->name,
                                       .last = newest,
-                                      .marker = member->has_marker ? member->marker : newest,
+                                      .marker = state.read_up_to,
                                       .is_channel = import->is_channel[number]};
     if (import->row_count == BATCH_ROWS) {
         send_inbox_rows(import);
     }
+    return state.has_unread;
 }
 
 static void import_inboxes(struct import *import)
@@ -539,15 +548,23 @@ static void import_inboxes(struct import *import)
     for (size_t i = 0; i < import->log->conversation_count && !import->is_aborted; i++) {
         const struct chat_conversation *conversation = &import->log->conversations[i];
         bool is_due = conversation->message_count > 0 && conversation->until_ms == 0;
+        bool has_unread = false;
+        if (import->log->has_states) {
+            import->is_aborted |= !member_states_add(&import->states.members, conversation);
+        }
         for (size_t m = 0; m < conversation->member_count && !import->has_failed[i] && is_due;
              m++) {
             if (!conversation->members[m].has_left) {
-                add_inbox_row(import, i, &conversation->members[m]);
+                has_unread |= add_inbox_row(import, i, &conversation->members[m]);
             }
+        }
+        if (has_unread && !import->has_failed[i] && !import->is_aborted) {
+            import_states_write(&import->states, conversation);
         }
     }
     send_inbox_rows(import);
     step_end(import);
+    import->is_aborted |= import->states.members.has_failed;
 }
 
 /* --- the outcome -------------------------------------------------------------------------------
@@ -574,6 +591,7 @@ static enum tool_exit finish(struct import *import)
             "the import stopped early; what was imported is kept, and it is safe to run again");
         return TOOL_FAILED;
     }
+    import_states_report(&import->states);
     import->plan->report.files = import->files.uploaded;
     return import_report_print(&import->plan->report);
 }
@@ -642,7 +660,10 @@ enum tool_exit import_write(struct import_plan *plan)
         return TOOL_FAILED;
     }
     import_files_init(&import.files, plan->tool, &plan->log);
+    import.states.members =
+        (struct member_states){.tool = plan->tool, .log = &plan->log, .flight = &plan->flight};
     const enum tool_exit result = import_log(&import);
+    member_states_clear(&import.states.members);
     free(import.has_failed);
     free(import.is_channel);
     return result;

@@ -6,7 +6,8 @@
  *   2. which conversations are channels, and which are set otherwise than the file says
  *   3. the messages with their files (import_files.h), then those columns that a table's rows
  *      have (chat_columns.h)
- *   4. the members' inbox rows: newest message, everything read
+ *   4. the members' inbox rows: newest message and read position; then what a table leaves
+ *      unread (import_states.h)
  * Corrections (import_misreads.h) come before the first step and after the last.
  * The users' profiles follow the last part (import_profiles.h).
  *

@@ -1,6 +1,7 @@
 /*
  * verify FILE: {"messages", "missing", "extra", "different", "conversations", "bad_lines",
- *               "unsealed", "unchecked"}; also "members_missing" and "members_extra", if any
+ *               "unsealed", "unchecked"}; also "members_missing" and "members_extra", if any;
+ *               "states_different" if a table says what was read (verify_states.h)
  *
  * Reads every conversation of the file from its first message to its last, page by page, several
  * at a time, and walks through page and file together: by id it is known whether a message of the
@@ -20,6 +21,8 @@
 #include "tools/columba/columba_commands.h"
 #include "tools/columba/import_export/import_members.h"
 #include "tools/columba/import_export/import_names.h"
+#include "tools/columba/import_export/import_rows.h"
+#include "tools/columba/import_export/verify_states.h"
 #include "tools/import/alignment/chat_history.h"
 #include "tools/import/chat_presence.h"
 #include "tools/common/flight.h"
@@ -32,6 +35,7 @@ struct verify {
     struct tool *tool;
     struct chat_log log;
     struct flight flight;
+    struct verify_states states;
     uint64_t messages; /* of the parts so far */
     uint64_t conversations;
     uint64_t missing;
@@ -287,6 +291,9 @@ static bool verify_part(struct verify *verify)
     verify->conversations += chat_log_new_conversations(log);
     read_conversations(verify);
     compare_members(verify);
+    if (log->has_states && !verify->has_failed) {
+        verify->has_failed = !verify_states_check(&verify->states);
+    }
     return true;
 }
 
@@ -320,6 +327,10 @@ static enum tool_exit finish(struct verify *verify)
             json_object_set_new(outcome, "members_extra",
                                 json_integer((json_int_t)verify->members_extra));
         }
+        if (verify->log.has_states) {
+            json_object_set_new(outcome, "states_different",
+                                json_integer((json_int_t)verify->states.different));
+        }
         tool_print_json(tool, outcome);
     } else {
         printf("%" PRIu64 " messages, %" PRIu64 " missing, %" PRIu64 " extra, %" PRIu64
@@ -332,11 +343,15 @@ static enum tool_exit finish(struct verify *verify)
             printf("; members: %" PRIu64 " missing, %" PRIu64 " extra", verify->members_missing,
                    verify->members_extra);
         }
+        if (verify->states.different > 0) {
+            printf("; %" PRIu64 " members have other receipts or unread counts",
+                   verify->states.different);
+        }
         putchar('\n');
     }
     bool is_good = !verify->has_failed && !members_differ && verify->missing == 0 &&
                    verify->extra == 0 && verify->different == 0 && verify->unsealed == 0 &&
-                   verify->log.bad_lines == 0;
+                   verify->log.bad_lines == 0 && verify->states.different == 0;
     return is_good ? TOOL_DONE : TOOL_FAILED;
 }
 
@@ -344,12 +359,18 @@ static enum tool_exit run(struct verify *verify, struct chat_options *options)
 {
     enum tool_exit result;
     struct tool *tool = verify->tool;
+    if (import_rows_applies(options)) {
+        return import_rows(tool, options, IMPORT_ROWS_VERIFY);
+    }
     if (!chat_options_read(options, tool, tool->arguments[0], &verify->log, &result) ||
         !tool_connect(tool, &result)) {
         return result;
     }
     verify->flight =
         (struct flight){.client = tool->client, .calls_max = CALLS_MAX, .bytes_max = SIZE_MAX};
+    verify->states = (struct verify_states){
+        .members = {.tool = tool, .log = &verify->log, .flight = &verify->flight},
+        .problems = &verify->problems};
     bool is_checked;
     do {
         is_checked = verify_part(verify);
@@ -366,6 +387,7 @@ enum tool_exit verify_command(struct tool *tool, int argc, const char **argv)
     enum tool_exit result;
     if (tool_parse(tool, argc, argv, table, 1, 1, &result)) {
         result = run(&verify, &options);
+        member_states_clear(&verify.states.members);
         chat_log_clear(&verify.log);
     }
     chat_options_clear(&options);

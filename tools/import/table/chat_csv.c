@@ -15,6 +15,8 @@
 #include "tools/import/chat_names.h"
 #include "tools/import/table/csv_table.h"
 #include "tools/import/input.h"
+#include "tools/import/table/inbox_table.h"
+#include "tools/import/table/message_status.h"
 #include "tools/import/table/table_value.h"
 
 /* The survey ends after this many rows, unless their dates depend on the order. */
@@ -56,6 +58,9 @@ struct csv {
     struct text_buffer converted[FIELD_COUNT];
     uint64_t recipients[RECIPIENT_CACHE_SIZE]; /* hashes of memberships that were handed over */
     uint8_t body[CSV_ROW_MAX_BYTES];
+    struct message_statuses statuses;
+    struct disk_table conversations; /* their names, with --inbox */
+    uint64_t last_conversation;      /* a hash of the name that was last added there */
     struct csv_table table;
 };
 
@@ -339,6 +344,20 @@ static bool recipient_take(struct csv *csv, const struct chat_entry *entry)
     return chat_reading_recipient(csv->reading, entry->conversation, recipient, entry->line);
 }
 
+static void conversation_note(struct csv *csv, struct slice conversation)
+{
+    char text[COLUMBA_NAME_MAX_BYTES + 1];
+    char name[COLUMBA_NAME_MAX_BYTES + 1];
+    if (!csv->reading->options->csv.inbox || hash_of(conversation) == csv->last_conversation) {
+        return;
+    }
+    csv->last_conversation = hash_of(conversation);
+    snprintf(text, sizeof(text), "%.*s", (int)conversation.size, (const char *)conversation.data);
+    if (chat_name_normalize(text, name)) {
+        disk_table_add(&csv->conversations, slice_of_text(name), slice_of("", 1));
+    }
+}
+
 static bool row_take(struct csv *csv)
 {
     struct chat_reading *reading = csv->reading;
@@ -363,6 +382,9 @@ static bool row_take(struct csv *csv)
                          "--conversation and --null");
         return true;
     }
+    entry.status =
+        message_status_read(&csv->statuses, reading, csv->values[FIELD_STATUS], row->line);
+    conversation_note(csv, entry.conversation);
     uint64_t bad_lines = reading->log->bad_lines;
     return pair_check(csv) && chat_reading_take(reading, &entry) &&
            (reading->log->bad_lines > bad_lines || recipient_take(csv, &entry));
@@ -442,7 +464,14 @@ static bool table_read(struct chat_reading *reading, bool is_json)
     csv->reading = csv->table.reading = reading;
     csv->is_json = is_json;
     reading->log->is_table = true;
-    bool is_read = survey(csv) && rows_visit(csv, row_take);
+    bool is_read = survey(csv) && rows_visit(csv, row_take) &&
+                   message_statuses_check(&csv->statuses, reading) &&
+                   (!reading->options->csv.inbox || inbox_table_read(reading, &csv->conversations));
+    if (!is_read && strstr(csv->table.names, "unread_count")) {
+        chat_reading_note(reading, "if this is the table of inboxes, import the table of messages "
+                                   "and pass this file with --inbox");
+    }
+    disk_table_clear(&csv->conversations);
     for (enum csv_field field = 0; field < FIELD_COUNT; field++) {
         free(csv->converted[field].bytes);
     }

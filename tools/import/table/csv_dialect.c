@@ -50,12 +50,22 @@ static bool sample_extend(struct sample *sample, struct csv_table *table, size_t
     return csv_table_close(table);
 }
 
-static bool time_matches(const struct csv_table *table, const char *pattern)
+static bool field_matches(struct slice field, const char *pattern)
 {
-    struct slice field = csv_table_field(table, FIELD_TIME);
     char time[64];
     snprintf(time, sizeof(time), "%.*s", (int)field.size, (const char *)field.data);
     return fnmatch(pattern, time, FNM_EXTMATCH) == 0;
+}
+
+/* In a table that is not one of messages, any column may be a time. */
+static bool time_matches(const struct csv_table *table, const char *pattern)
+{
+    for (size_t i = 0; table->header_take && i < table->reader.row.count; i++) {
+        if (field_matches(table->reader.row.fields[i], pattern)) {
+            return true;
+        }
+    }
+    return field_matches(csv_table_field(table, FIELD_TIME), pattern);
 }
 
 static bool is_quoted(const struct csv_table *table, enum csv_field field)

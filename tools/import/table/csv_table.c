@@ -476,6 +476,30 @@ static bool header_find(struct csv_table *table)
     return false;
 }
 
+/* The same for a table with header_take. */
+static bool other_header_find(struct csv_table *table)
+{
+    const char *names = table->reading->options->csv.header;
+    const struct csv_row *row = &table->reader.row;
+    struct csv_row given;
+    names_split(names ? names : "", ",", &given);
+    for (size_t i = 0; i < HEADER_ROWS_MAX && csv_reader_next(&table->reader); i++) {
+        if (!table->names[0]) {
+            names_list(row, table->names);
+        }
+        if (table->header_take(table, row)) {
+            table->header_line = row->line;
+            table->reader.syntax.is_padded = row->count > 1 && is_padded(row);
+            return !names || (row->count == given.count && table->header_take(table, &given));
+        }
+        if (names && row->count == given.count) {
+            reopen(table, table->reader.syntax);
+            return table->header_take(table, &given);
+        }
+    }
+    return false;
+}
+
 /* cqlsh splits its output into m.csv, m.csv.1 and so on, with a header in the first only. */
 static bool continues_previous_file(const struct csv_table *table)
 {
@@ -543,7 +567,7 @@ bool csv_table_open(struct csv_table *table, enum csv_dialect dialect)
     for (const char *separator = given[0] ? given : CSV_SEPARATORS;
          *separator && !reading->log->has_failed; separator++) {
         reopen(table, (struct csv_syntax){.dialect = dialect, .separator = *separator});
-        if (header_find(table)) {
+        if (table->header_take ? other_header_find(table) : header_find(table)) {
             return true;
         }
     }

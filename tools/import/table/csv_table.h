@@ -44,6 +44,9 @@ struct csv_table {
     bool is_conversation_vague;    /* "channel" can also be the medium, such as SMS */
     struct json_rows json;
     struct csv_reader reader;
+    /* For a table of anything but messages: whether the row is its header. If so, it sets `width`.
+     */
+    bool (*header_take)(struct csv_table *table, const struct csv_row *row);
 };
 
 /* Opens reading->file. False: its columns were not found. Call csv_table_close either way. */
