@@ -16,6 +16,8 @@
 #define WARMUP_S 2.0
 #define IN_FLIGHT_DEFAULT 512u
 #define KEY_BYTES 32u
+/* Only bounds a fill whose requests fail. */
+#define FILL_MAX_S 7200.0
 
 struct rows {
     const char *prefix;
@@ -49,6 +51,26 @@ static struct columba_future *put(struct load *load, void *context, uint64_t num
                                                        .columns = columns,
                                                        .column_count = 2},
                            NULL);
+}
+
+/* A value that does not compress, so that the data are as large as they seem. */
+static struct columba_future *fill(struct load *load, void *context, uint64_t number,
+                                   uint32_t *out_kind)
+{
+    struct rows *rows = context;
+    for (size_t at = 0; at < VALUE_BYTES; at += sizeof(uint64_t)) {
+        const uint64_t bytes = random_split(&rows->random);
+        memcpy(rows->value + at, &bytes, sizeof(bytes));
+    }
+    return put(load, context, number, out_kind);
+}
+
+static struct columba_future *overwrite(struct load *load, void *context, uint64_t number,
+                                        uint32_t *out_kind)
+{
+    struct rows *rows = context;
+    (void)number;
+    return fill(load, context, random_split(&rows->random), out_kind);
 }
 
 static struct columba_future *get(struct load *load, void *context, uint64_t number,
@@ -90,12 +112,30 @@ static struct columba_future *scan(struct load *load, void *context, uint64_t nu
                             NULL);
 }
 
+static bool lacks_row(const struct columba_future *future)
+{
+    return columba_future_rows(future)->row_count != 1;
+}
+
+static bool lacks_page(const struct columba_future *future)
+{
+    return columba_future_rows(future)->row_count != PAGE_ROWS;
+}
+
 static const struct part {
     const char *name;
     const char *text;
     load_issue issue;
-} parts[] = {
-    {"put", "rows put", put}, {"get", "rows read", get}, {"scan", "pages of 50 rows", scan}};
+    bool (*is_empty)(const struct columba_future *future);
+} parts[] = {{"put", "rows put", put, NULL},
+             {"get", "rows read", get, NULL},
+             {"scan", "pages of 50 rows", scan, NULL}};
+
+/* For --only. The others rely on an earlier fill. */
+static const struct part single_parts[] = {{"fill", "", fill, NULL},
+                                           {"put", "", overwrite, NULL},
+                                           {"get", "", get, lacks_row},
+                                           {"scan", "", scan, lacks_page}};
 
 static void part_print(const struct part *part, const struct report *report, json_t *all)
 {
@@ -106,24 +146,29 @@ static void part_print(const struct part *part, const struct report *report, jso
                                   (json_int_t)report->errors));
 }
 
-/* False: it failed (said). */
-static bool part_run(struct tool *tool, const struct part *part, struct rows *rows, double seconds,
-                     json_t *all)
+/* Without `all`, it prints a report of its own. False: it failed (said). */
+static bool part_run(struct tool *tool, const struct part *part, struct rows *rows,
+                     struct load_options options, json_t *all)
 {
     struct load *load = calloc(1, sizeof(*load));
     if (!load) {
         tool_say(tool, "out of memory");
         return false;
     }
-    *load = (struct load){
-        .client = tool->client,
-        .options = {.warmup_s = WARMUP_S, .seconds = seconds, .in_flight_max = IN_FLIGHT_DEFAULT},
-        .issue = part->issue,
-        .context = rows,
-        .program = tool->program,
-        .label = part->name};
+    *load = (struct load){.client = tool->client,
+                          .options = options,
+                          .is_empty = part->is_empty,
+                          .issue = part->issue,
+                          .context = rows,
+                          .program = tool->program,
+                          .label = part->name};
     bool is_good = load_run(load);
-    if (is_good) {
+    if (is_good && all == NULL) {
+        const struct report report = report_of_load(part->name, load);
+        report_print(&report, load, tool->is_json);
+        tool->has_printed = true;
+        is_good = report.errors == 0;
+    } else if (is_good) {
         const struct report report = report_of_load(part->name, load);
         part_print(part, &report, all);
         is_good = report.errors == 0;
@@ -140,33 +185,64 @@ static bool part_run(struct tool *tool, const struct part *part, struct rows *ro
     return is_good;
 }
 
+static enum tool_exit single_run(struct tool *tool, const char *name, struct rows *rows,
+                                 struct load_options options)
+{
+    enum tool_exit result;
+    for (size_t i = 0; i < sizeof(single_parts) / sizeof(single_parts[0]); i++) {
+        if (strcmp(single_parts[i].name, name) != 0) {
+            continue;
+        }
+        if (!tool_connect(tool, &result)) {
+            return result;
+        }
+        if (single_parts[i].issue == fill) {
+            options.warmup_s = 0;
+            options.seconds = FILL_MAX_S;
+            options.requests_max = rows->partitions * PARTITION_ROWS;
+        }
+        return part_run(tool, &single_parts[i], rows, options, NULL) ? TOOL_DONE : TOOL_FAILED;
+    }
+    return tool_wrong(tool, "--only must be fill, put, get or scan, not '%s'", name);
+}
+
 enum tool_exit rows_command(struct tool *tool, int argc, const char **argv)
 {
-    char *partitions = NULL, *prefix = NULL;
-    double seconds = SECONDS_DEFAULT;
+    char *partitions = NULL, *prefix = NULL, *only = NULL;
+    struct load_options options = {
+        .warmup_s = WARMUP_S, .seconds = SECONDS_DEFAULT, .in_flight_max = IN_FLIGHT_DEFAULT};
     struct rows rows = {.partitions = PARTITIONS_DEFAULT, .random = load_now_us() | 1u};
     const struct poptOption table[] = {
-        {"seconds", 0, POPT_ARG_DOUBLE, &seconds, 0,
+        {"seconds", 0, POPT_ARG_DOUBLE, &options.seconds, 0,
          "seconds for each of put, read and scan (default 10)", "N"},
         {"partitions", 0, POPT_ARG_STRING, &partitions, 0,
          "partitions of 60 rows each (default 1000)", "N"},
         {"prefix", 0, POPT_ARG_STRING, &prefix, 0, "prefix of the partition keys (default rows)",
          "NAME"},
+        {"warmup", 0, POPT_ARG_DOUBLE, &options.warmup_s, 0,
+         "seconds of warm-up before each (default 2)", "N"},
+        {"only", 0, POPT_ARG_STRING, &only, 0,
+         "fill: write every row once; put, get or scan: measure that on the filled table", "KIND"},
         POPT_TABLEEND,
     };
     enum tool_exit result;
     if (tool_parse(tool, argc, argv, table, 0, 0, &result)) {
         result = TOOL_USAGE;
         rows.prefix = prefix ? prefix : "rows";
-        if (!(seconds > 0)) {
+        if (!(options.seconds > 0)) {
             result = tool_wrong(tool, "--seconds must be above 0");
-        } else if ((!partitions || tool_number(tool, "--partitions", partitions, 1, UINT32_MAX,
-                                               &rows.partitions)) &&
-                   tool_connect(tool, &result)) {
+        } else if (!(options.warmup_s >= 0)) {
+            result = tool_wrong(tool, "--warmup must not be negative");
+        } else if (partitions && !tool_number(tool, "--partitions", partitions, 1, UINT32_MAX,
+                                              &rows.partitions)) {
+            result = TOOL_USAGE;
+        } else if (only) {
+            result = single_run(tool, only, &rows, options);
+        } else if (tool_connect(tool, &result)) {
             json_t *all = json_pack("{s:s}", "mode", "rows");
             bool is_good = true;
             for (size_t i = 0; is_good && i < sizeof(parts) / sizeof(parts[0]); i++) {
-                is_good = part_run(tool, &parts[i], &rows, seconds, all);
+                is_good = part_run(tool, &parts[i], &rows, options, all);
             }
             if (tool->is_json) {
                 tool_print_json(tool, all);
@@ -178,5 +254,6 @@ enum tool_exit rows_command(struct tool *tool, int argc, const char **argv)
     }
     free(partitions);
     free(prefix);
+    free(only);
     return result;
 }

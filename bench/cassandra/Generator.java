@@ -11,8 +11,8 @@ import java.util.Scanner;
  * Generator PORT CONVERSATIONS BODY_BYTES PAGE_MESSAGES (NODE_PID JMX_PORT)...
  *
  * <p>Reads commands from standard input and answers each with a line of JSON: "flush",
- * "compactions" or "chat SECONDS WARMUP RATE IN_FLIGHT". One process serves a whole turn, so that
- * its code stays compiled.
+ * "compactions", "chat SECONDS WARMUP RATE IN_FLIGHT" or "rows KIND PARTITIONS SECONDS WARMUP
+ * IN_FLIGHT". One process serves a whole turn, so that its code stays compiled.
  */
 final class Generator {
     // The driver's default policy routes prepared statements by token.
@@ -35,19 +35,24 @@ final class Generator {
                 .addContactPoint(new InetSocketAddress("127.0.0.1", numbers[0]))
                 .withConfigLoader(DriverConfigLoader.fromString(DRIVER)).build()) {
             Chat chat = new Chat(session, numbers[1], numbers[2], numbers[3]);
+            Rows rows = new Rows(session);
             Scanner input = new Scanner(System.in).useLocale(Locale.ROOT);
             while (input.hasNext()) {
-                System.out.println(execute(input, chat, nodes, managed));
+                System.out.println(execute(input, chat, rows, nodes, managed));
             }
         }
     }
 
-    private static String execute(Scanner input, Chat chat, List<ProcessHandle> nodes,
+    private static String execute(Scanner input, Chat chat, Rows rows, List<ProcessHandle> nodes,
             List<Management> managed) throws Exception {
         String command = input.next();
         if (command.equals("chat")) {
             return new Load(chat::request, input.nextDouble(), input.nextDouble(),
                     input.nextDouble(), input.nextInt()).run(command, nodes);
+        }
+        if (command.equals("rows")) {
+            return new Load(rows.requests(input.next(), input.nextInt()), input.nextDouble(),
+                    input.nextDouble(), 0, input.nextInt()).run(command, nodes);
         }
         int pending = 0;
         for (Management node : managed) {

@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Random;
+import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.cassandra.config.DatabaseDescriptor;
@@ -24,7 +25,7 @@ final class Prepare {
         try (var messages = writer(folder, Table.MESSAGES);
                 var members = writer(folder, Table.MEMBERS);
                 var inbox = writer(folder, Table.INBOX)) {
-            for (int conversation : byToken(population.conversations())) {
+            for (int conversation : byToken(population.conversations(), ByteBufferUtil::bytes)) {
                 for (long id = population.history(conversation); id >= 0; id--) {
                     byte[] body = new byte[Integer.parseInt(arguments[2])];
                     random.nextBytes(body);
@@ -36,7 +37,7 @@ final class Prepare {
                     inboxes.get(user).add(conversation);
                 }
             }
-            for (int user : byToken(inboxes.size())) {
+            for (int user : byToken(inboxes.size(), ByteBufferUtil::bytes)) {
                 for (int conversation : inboxes.get(user)) {
                     inbox.addRow(user, conversation, population.history(conversation));
                 }
@@ -45,16 +46,16 @@ final class Prepare {
         System.exit(0); // the writers leave threads behind
     }
 
-    private static CQLSSTableWriter writer(Path folder, Table table) throws IOException {
+    static CQLSSTableWriter writer(Path folder, Table table) throws IOException {
         return CQLSSTableWriter.builder()
                 .inDirectory(Files.createDirectories(folder.resolve(table.folder)).toString())
                 .withFormat(DatabaseDescriptor.getSSTableFormats().get("bti"))
                 .forTable(table.create).using(table.insert).sorted().build();
     }
 
-    private static List<Integer> byToken(int keys) {
+    static List<Integer> byToken(int keys, IntFunction<ByteBuffer> bytes) {
         long[] tokens = IntStream.range(0, keys).mapToLong(key ->
-                Murmur3Partitioner.instance.getToken(ByteBufferUtil.bytes(key)).getLongValue())
+                Murmur3Partitioner.instance.getToken(bytes.apply(key)).getLongValue())
                 .toArray();
         return IntStream.range(0, keys).boxed()
                 .sorted(Comparator.comparingLong(key -> tokens[key])).toList();

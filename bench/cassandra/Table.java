@@ -9,7 +9,9 @@ enum Table {
             "member ASC", "(conversation, member, marker) VALUES (?, ?, ?)"),
     INBOX("member int, conversation int, newest bigint, marker bigint, "
             + "PRIMARY KEY (member, conversation)",
-            "conversation ASC", "(member, conversation, newest) VALUES (?, ?, ?)");
+            "conversation ASC", "(member, conversation, newest) VALUES (?, ?, ?)"),
+    ROWS("part text, item text, number bigint, value blob, PRIMARY KEY (part, item)",
+            "item ASC", "(part, item, number, value) VALUES (?, ?, ?, ?)");
 
     final String create;
     final String insert;

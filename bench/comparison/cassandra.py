@@ -12,7 +12,16 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from . import stores
-from .cluster import BODY_BYTES, NODES, PAGE_MESSAGES, Phase, Plan, first_port, wait_for
+from .cluster import (
+    BODY_BYTES,
+    NODES,
+    PAGE_MESSAGES,
+    ROW_REQUESTS,
+    Phase,
+    Plan,
+    first_port,
+    wait_for,
+)
 from .command import ROOT, Failure, run, say
 
 VERSIONS = {"cassandra": "5.0.9", "driver": "4.19.4"}
@@ -75,7 +84,8 @@ class Cassandra:
         self.java = java_version()
         self.server = jars_of("server")
         self.driver = jars_of("driver")
-        sources = (FILES / f"{name}.java" for name in ("Population", "Prepare", "Table"))
+        names = ("Population", "Prepare", "PrepareRows", "RowData", "Table")
+        sources = (FILES / f"{name}.java" for name in names)
         self.digest = f"{VERSIONS['cassandra']}-{stores.digest_of(*sources)}"
 
     def server_options(self, classes: Path) -> list[str]:
@@ -94,9 +104,22 @@ class Cassandra:
 
         return stores.kept(f"cassandra-{self.digest}-{plan.conversations}", make)
 
+    def rows_store(self, plan: Plan) -> Path:
+        def make(store: Path) -> None:
+            compile_java("PrepareRows", self.server, store.parent)
+            options = self.server_options(store.parent)
+            run("java", "-Xmx3g", *options, "PrepareRows", store, plan.partitions)
+
+        return stores.kept(f"cassandra-{self.digest}-{plan.partitions}-rows", make)
+
+    def start_chat(self, plan: Plan) -> contextlib.AbstractContextManager["Nodes"]:
+        return self.start_prepared(self.chat_store(plan), plan)
+
+    def start_rows(self, plan: Plan) -> contextlib.AbstractContextManager["Nodes"]:
+        return self.start_prepared(self.rows_store(plan), plan)
+
     @contextlib.contextmanager
-    def start_chat(self, plan: Plan) -> Iterator["Nodes"]:
-        store = self.chat_store(plan)
+    def start_prepared(self, store: Path, plan: Plan) -> Iterator["Nodes"]:
         with stores.scratch() as folder, contextlib.ExitStack() as processes:
             for i in range(NODES):
                 stores.copy(store, folder / f"node{i}")
@@ -225,6 +248,21 @@ class Nodes:
 
     def chat(self, plan: Plan, seconds: float, warmup_s: float, rate: int) -> Phase:
         return self.request(f"chat {seconds} {warmup_s} {rate} {IN_FLIGHT}")
+
+    def warm_up_rows(self, plan: Plan) -> None:
+        step_s = plan.jit_warmup / len(WARMUP_IN_FLIGHT) / len(ROW_REQUESTS)
+        for in_flight in WARMUP_IN_FLIGHT:
+            rates = []
+            for kind in ROW_REQUESTS:
+                phase = self.request(f"rows {kind} {plan.partitions} {step_s} 0 {in_flight}")
+                rates.append(f"{phase['ops_per_s']:,.0f} {kind}s/s")
+            say(f"  JIT warm-up: {', '.join(rates)}, {in_flight} in flight")
+
+    def rows(self, plan: Plan, kind: str, seconds: float, warmup_s: float) -> Phase:
+        return self.request(f"rows {kind} {plan.partitions} {seconds} {warmup_s} {IN_FLIGHT}")
+
+    def finish_rows(self, plan: Plan) -> None:
+        self.finish(plan)
 
     def finish(self, plan: Plan) -> None:
         self.request("flush")

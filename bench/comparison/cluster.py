@@ -13,6 +13,7 @@ from .command import Failure
 NODES = 3
 BODY_BYTES = 256
 PAGE_MESSAGES = 50
+ROW_REQUESTS = ("put", "get", "scan")
 
 # The numeric fields of `columba-bench --format json`, and what the driver adds to them.
 Phase = dict[str, float]
@@ -23,6 +24,7 @@ class Plan:
     """The options of cluster-scripts/compare that shape a measurement."""
 
     conversations: int
+    partitions: int
     warmup: float
     jit_warmup: float
     sustain: float

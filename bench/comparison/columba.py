@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any
 
 from . import stores
-from .cluster import NODES, Phase, Plan, counters, first_port, wait_for
+from .cluster import NODES, ROW_REQUESTS, Phase, Plan, counters, first_port, wait_for
 from .command import ROOT, Failure, attempt, run, say
 
 SCRIPT = "cluster-scripts/columba-cluster"
@@ -131,6 +131,12 @@ class Build:
 
     def start_chat(self, plan: Plan) -> contextlib.AbstractContextManager["Nodes"]:
         return self.start_prepared(plan.conversations, ("chat",), plan.memory)
+
+    def rows_store(self, plan: Plan) -> Path:
+        return self.store(plan.partitions, ("rows",))
+
+    def start_rows(self, plan: Plan) -> contextlib.AbstractContextManager["Nodes"]:
+        return self.start_prepared(plan.partitions, ("rows",), plan.memory)
 
 
 def numbers_of(report: dict[str, Any], prefix: str = "") -> Phase:
@@ -253,6 +259,11 @@ class Nodes:
 
     def prepare(self, conversations: int, preparation: tuple[object, ...]) -> None:
         self.conversations = conversations
+        if preparation == ("rows",):
+            fill = ("--only", "fill", "--partitions", conversations, "--timeout", 120_000)
+            if errors := self.bench("rows", *fill)["errors"]:
+                raise Failure(f"{errors:,.0f} rows could not be prepared")
+            return
         self.bench(
             *preparation,
             *("--conversations", conversations, "--live", 0, "--timeout", 120_000),
@@ -297,6 +308,28 @@ class Nodes:
 
     def chat(self, plan: Plan, seconds: float, warmup_s: float, rate: int) -> Phase:
         return self.load("chat", seconds, "--live", plan.devices, "--rate", rate, warmup_s=warmup_s)
+
+    def warm_up_rows(self, plan: Plan) -> None:
+        for kind in ROW_REQUESTS:
+            self.rows(plan, kind, plan.warmup / len(ROW_REQUESTS), 0)
+
+    def rows(self, plan: Plan, kind: str, seconds: float, warmup_s: float) -> Phase:
+        return self.bench(
+            *("rows", "--only", kind, "--partitions", plan.partitions, "--consistency", "QUORUM"),
+            *("--seconds", seconds, "--warmup", warmup_s),
+        )
+
+    def finish_rows(self, plan: Plan) -> None:
+        """Unthrottled, as Cassandra's compactions are. The next load has the usual rate again."""
+        files = {file: file.read_text() for file in self.folder.glob("node*/columbad.yaml")}
+        self.configure("background_write_rate", UNTHROTTLED_RATE)
+        self.on_each("reload")
+        wait_for("hints", lambda: not self.total("counters_hints"), plan.patience)
+        self.on_each("flush")
+        self.wait_for_compaction(plan.patience)
+        for file, text in files.items():
+            file.write_text(text)
+        self.on_each("reload")
 
     def wait_for_inboxes(self, seconds: float) -> None:
         """After a start, which materialises all pending events."""

@@ -33,6 +33,20 @@ CHAT_DETAILS = [
     Row("chat", "Prepared data per node, MB", "finished", "stored_bytes", 1e6),
     Row("chat", "Tables compacted per node, MB", "finished", "compacted_bytes", 1e6),
 ]
+ROWS = [
+    Row("rows", "Puts/s, counting deferred work", "finished"),
+    *(
+        row
+        for kind, name in (("put", "Puts"), ("get", "Gets"), ("scan", "Scans of 50 rows"))
+        for row in (
+            Row("rows", f"{name}/s", kind),
+            Row("rows", f"p99 of a {kind} at that rate, ms", kind, "p99_us", 1000),
+            Row("rows", f"CPU per {kind} on all servers, µs", kind, CPU),
+            Row("rows", f"Disk reads per {kind}, KB", kind, "read_bytes_per_op", 1000),
+        )
+    ),
+    Row("rows", "Prepared data per node, MB", "finished", "stored_bytes", 1e6),
+]
 STEADY = [
     Row("steady", "sends/s in the second half", "second_half"),
     Row("steady", "slowest send, ms", "sustained", "max_us", 1000),
@@ -185,6 +199,7 @@ def notes(turns: list[Turn]) -> Iterator[str]:
 def comparison(turns: list[Turn]) -> str:
     parts = (
         figures(CHAT + CHAT_DETAILS, turns),
+        figures(ROWS, turns),
         figures(UNIFORM, turns),
         incidents(turns),
         operations.report(turns),

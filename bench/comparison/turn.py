@@ -12,7 +12,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import NamedTuple
 
-from . import chat, operations, results, steady
+from . import chat, operations, results, rows, steady
 from .cassandra import Cassandra
 from .cluster import Phase, Plan
 from .columba import Build
@@ -22,7 +22,7 @@ from .postgresql import PostgreSQL
 from .results import Note, Turn
 from .scenarios import SCENARIOS
 
-NAMES = ("chat", "steady", *SCENARIOS, "operations")
+NAMES = ("chat", "rows", "steady", *SCENARIOS, "operations")
 SHOWN = ("ops_per_s", "p99_us", "node_cpu_us_per_op", "errors", "finish_s", "restart_s")
 System = Build | Cassandra | PostgreSQL
 
@@ -47,6 +47,8 @@ def machine() -> str:
 def workload(name: str, plan: Plan) -> str:
     if scenario := SCENARIOS.get(name):
         return f"{scenario.conversations(plan):,} {scenario.text.format(plan=plan)}"
+    if name == "rows":
+        return rows.workload(plan)
     if name == "steady":
         return (
             f"{plan.conversations:,} conversations on one node with a `memory_limit` of "
@@ -65,7 +67,8 @@ def workload(name: str, plan: Plan) -> str:
 
 def entrants(name: str, contenders: list[Contender]) -> list[Contender]:
     builds = [each for each in contenders if isinstance(each.system, Build)]
-    return {"chat": contenders, "operations": builds[:1]}.get(name, builds)
+    wide = [each for each in contenders if not isinstance(each.system, PostgreSQL)]
+    return {"chat": contenders, "rows": wide, "operations": builds[:1]}.get(name, builds)
 
 
 def schedule(names: list[str], contenders: list[Contender]) -> Iterator[tuple[str, int, Contender]]:
@@ -80,6 +83,9 @@ def schedule(names: list[str], contenders: list[Contender]) -> Iterator[tuple[st
 def prepare(name: str, system: System, plan: Plan) -> None:
     if name == "chat":
         system.chat_store(plan)
+    elif name == "rows":
+        assert not isinstance(system, PostgreSQL)
+        system.rows_store(plan)
     elif scenario := SCENARIOS.get(name):
         assert isinstance(system, Build)
         system.store(scenario.conversations(plan), scenario.preparation)
@@ -90,6 +96,12 @@ def play(system: System, plan: Plan, turn: Turn, note: Note) -> None:
         with system.start_chat(plan) as cluster:
             turn.build = cluster.describe()
             chat.measure(cluster, plan, note)
+        return
+    if turn.scenario == "rows":
+        assert not isinstance(system, PostgreSQL)
+        with system.start_rows(plan) as table:
+            turn.build = table.describe()
+            rows.measure(table, plan, note)
         return
     assert isinstance(system, Build)
     if scenario := SCENARIOS.get(turn.scenario):
