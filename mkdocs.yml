@@ -63,6 +63,7 @@ nav:
       - how-to/addresses.md
       - how-to/keys.md
       - how-to/monitor.md
+      - how-to/shell.md
       - how-to/runbook.md
       - how-to/operate.md
       - how-to/scale.md

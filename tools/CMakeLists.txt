@@ -22,12 +22,12 @@ add_custom_command(OUTPUT locale_table.c COMMAND locale_generator > locale_table
     DEPENDS locale_generator)
 
 columba_sources(commands columba columba/conversations columba/data columba/devices
-    columba/encryption columba/import_export columba/messages)
+    columba/encryption columba/import_export columba/messages columba/shell)
 add_executable(columba_cli ${commands})
 set_target_properties(columba_cli PROPERTIES OUTPUT_NAME columba)
 columba_optimisation_choose(columba_cli)
 target_link_libraries(columba_cli PRIVATE columba_options columba_tool PkgConfig::SMARTCOLS
-    PkgConfig::QRENCODE)
+    PkgConfig::QRENCODE PkgConfig::EDIT)
 
 columba_library(columba_records FOLDERS records LIBS columba_tool columba_proto PkgConfig::SODIUM)
 target_link_libraries(columba_cli PRIVATE columba_records)
@@ -73,7 +73,7 @@ columba_unit_test(programs LABELS threads
     SOURCES ${program_tests} $<TARGET_OBJECTS:columbactl>
             $<FILTER:$<TARGET_OBJECTS:columba_cli>,EXCLUDE,/columba[.]c[.]o>
     LIBS columba_records columba_tool columba_chat columba_metrics columba_proto columba_ring columba_trust PkgConfig::SMARTCOLS
-         PkgConfig::SQLITE PkgConfig::QRENCODE ${COLUMBA_FAULTY_CALLS} ${stood_in_for})
+         PkgConfig::SQLITE PkgConfig::QRENCODE PkgConfig::EDIT ${COLUMBA_FAULTY_CALLS} ${stood_in_for})
 if(COLUMBA_TESTS)
     add_dependencies(test_programs columba_cli columbactl)
     target_sources(test_programs PRIVATE

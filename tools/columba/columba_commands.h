@@ -48,6 +48,7 @@ enum tool_exit import_command(struct tool *tool, int argc, const char **argv);
 enum tool_exit verify_command(struct tool *tool, int argc, const char **argv);
 enum tool_exit export_command(struct tool *tool, int argc, const char **argv);
 enum tool_exit ping_command(struct tool *tool, int argc, const char **argv);
+enum tool_exit shell_command(struct tool *tool, int argc, const char **argv);
 enum tool_exit profile_command(struct tool *tool, int argc, const char **argv);
 enum tool_exit suspend_command(struct tool *tool, int argc, const char **argv);
 enum tool_exit download_command(struct tool *tool, int argc, const char **argv);

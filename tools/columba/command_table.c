@@ -474,6 +474,20 @@ const struct tool_command command_table[] = {
         .text = "Measures the round-trip time to NODE, or to any node.",
         .examples = "columba ping --count 5",
     },
+    {
+        .name = "shell",
+        .run = shell_command,
+        .summary = "run commands on one connection, with history and completion",
+        .usage = "[OPTION...]",
+        .text = "Reads commands from the terminal or from standard input, one a line. The shell's "
+                "global options apply to every command, and a command's options only to itself. "
+                "'help' lists the commands, and 'exit' or Ctrl-D leaves.\n"
+                "At a terminal, Tab completes commands and options, and Ctrl-C ends the running "
+                "command. A script continues after a failed command, and exits with the highest "
+                "exit code of its commands.",
+        .examples = "columba shell --consistency ALL\n"
+                    "printf '%s\\n' 'inbox ann' 'inbox bob' | columba shell --format json",
+    },
     TOOL_COMPLETION_ROW("columba"),
     {.name = NULL},
 };

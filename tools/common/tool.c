@@ -113,7 +113,7 @@ struct columba_options *tool_options(struct tool *tool, enum tool_exit *out_exit
     return options;
 }
 
-bool tool_connect(struct tool *tool, enum tool_exit *out_exit)
+static bool client_make(struct tool *tool, enum tool_exit *out_exit)
 {
     struct columba_options *options = tool_options(tool, out_exit);
     if (!options) {
@@ -125,6 +125,15 @@ bool tool_connect(struct tool *tool, enum tool_exit *out_exit)
     if (!tool->client) {
         tool_say_error(tool, "starting", &error);
         *out_exit = TOOL_FAILED;
+        return false;
+    }
+    return true;
+}
+
+bool tool_connect(struct tool *tool, enum tool_exit *out_exit)
+{
+    tool->client = tool_shared_client(tool);
+    if (tool->client == NULL && !client_make(tool, out_exit)) {
         return false;
     }
     if (tool->bucket_url != NULL && !tool_bucket_read(tool, tool->bucket_url, &tool->bucket)) {
@@ -170,14 +179,8 @@ static void set_locale(void)
     }
 }
 
-enum tool_exit tool_run(struct tool *tool, int argc, const char **argv,
-                        const struct tool_command *commands)
+enum tool_exit tool_dispatch(struct tool *tool, int argc, const char **argv)
 {
-    /* A line in one write: unbuffered, programs that share a log mix their letters. */
-    static char line[2 * BUFSIZ];
-    setvbuf(stderr, line, _IOLBF, sizeof(line));
-    set_locale();
-    tool->commands = commands;
     int left_count = 0;
     const char **left = NULL;
     enum tool_exit result = tool_parse_globals(tool, argc, argv, &left_count, &left);
@@ -195,6 +198,18 @@ enum tool_exit tool_run(struct tool *tool, int argc, const char **argv,
         tool_say(tool, "cannot write to standard output");
         result = TOOL_FAILED;
     }
+    return result;
+}
+
+enum tool_exit tool_run(struct tool *tool, int argc, const char **argv,
+                        const struct tool_command *commands)
+{
+    /* A line in one write: unbuffered, programs that share a log mix their letters. */
+    static char line[2 * BUFSIZ];
+    setvbuf(stderr, line, _IOLBF, sizeof(line));
+    set_locale();
+    tool->commands = commands;
+    const enum tool_exit result = tool_dispatch(tool, argc, argv);
     tool_clear(tool);
     return result;
 }

@@ -60,6 +60,7 @@ struct tool {
     const struct tool_listing *listing;  /* with is_csv, after tool_parse */
     /* What to do in place of another program's command, or NULL. May be NULL itself. */
     const char *(*advise)(const char *command);
+    const struct tool *shell; /* that runs this command; NULL: it runs by itself */
     char *contact;
     char *keyspace;
     char *consistency;
@@ -122,6 +123,12 @@ enum tool_exit tool_completion_command(struct tool *tool, int argc, const char *
 /* A whole program of commands: globals, the command, its run function, everything let go. */
 enum tool_exit tool_run(struct tool *tool, int argc, const char **argv,
                         const struct tool_command *commands);
+/* The part of tool_run that reads the options, runs the command and ends its output. */
+enum tool_exit tool_dispatch(struct tool *tool, int argc, const char **argv);
+/* tool_within.c: runs one command, with the shell's global options as its defaults. */
+enum tool_exit tool_run_within(const struct tool *shell, int argc, const char **argv);
+/* The shell's client. NULL: there is no shell, or the command's options need another client. */
+struct columba_client *tool_shared_client(const struct tool *tool);
 /* Makes tool->client. False: said why; *out_exit says how to end. */
 bool tool_connect(struct tool *tool, enum tool_exit *out_exit);
 /* The options of a client as the globals say, for programs that need more of it. */

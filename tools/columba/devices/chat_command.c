@@ -268,6 +268,7 @@ static bool chat_open(struct tool *tool, struct chat *chat, const struct chat_op
 static void let_signals_end_it(void)
 {
     const struct sigaction action = {.sa_handler = interrupted};
+    is_interrupted = 0;
     sigaction(SIGINT, &action, NULL);
     sigaction(SIGTERM, &action, NULL);
     sigaction(SIGHUP, &action, NULL);

@@ -496,6 +496,7 @@ static enum tool_exit session_command(struct tool *tool, int argc, const char **
     if (tool_parse(tool, argc, argv, table, 1, 1, &result) && tool_connect(tool, &result) &&
         listener_open(tool, &listener, tool->arguments[0], &result)) {
         listening = tool->client;
+        is_interrupted = 0;
         const struct sigaction action = {.sa_handler = interrupted};
         sigaction(SIGINT, &action, NULL);
         sigaction(SIGTERM, &action, NULL);
