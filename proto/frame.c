@@ -39,6 +39,7 @@ enum columba_error frame_header_decode(const uint8_t *bytes, struct frame *out_f
     *out_frame = (struct frame){
         .payload_bytes = payload_bytes,
         .type = bytes[OFFSET_TYPE],
+        .is_traced = false,
         .request_id = bytes_get_u64_be(bytes + OFFSET_REQUEST_ID),
         .clock = bytes_get_u64_be(bytes + OFFSET_CLOCK),
         .checksum = bytes_get_u32_be(bytes + OFFSET_CHECKSUM),
@@ -62,4 +63,16 @@ void frame_header_encode(uint8_t *header, const struct frame *frame)
     bytes_put_u64_be(header + OFFSET_CLOCK, frame->clock);
     struct slice payload = slice_of(header + FRAME_HEADER_BYTES, frame->payload_bytes);
     bytes_put_u32_be(header + OFFSET_CHECKSUM, checksum_of(header, payload));
+}
+
+void frame_trace_mark_add(uint8_t *frame_bytes)
+{
+    struct frame frame;
+    const enum columba_error error = frame_header_decode(frame_bytes, &frame);
+    COLUMBA_ASSERT(error == COLUMBA_OK);
+    uint8_t *payload = frame_bytes + FRAME_HEADER_BYTES;
+    memmove(payload + FRAME_TRACE_MARK_BYTES, payload, frame.payload_bytes);
+    memcpy(payload, FRAME_TRACE_MARK, FRAME_TRACE_MARK_BYTES);
+    frame.payload_bytes += FRAME_TRACE_MARK_BYTES;
+    frame_header_encode(frame_bytes, &frame);
 }

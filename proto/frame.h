@@ -17,6 +17,7 @@
 #define COLUMBA_PROTO_FRAME_H
 
 #include <stddef.h>
+#include <string.h>
 
 #include "base/error.h"
 #include "base/slice.h"
@@ -27,6 +28,7 @@
 struct frame {
     uint32_t payload_bytes;
     uint8_t type;
+    bool is_traced; /* not in the header: a node notes here what the payload asks */
     uint64_t request_id;
     uint64_t clock;
     uint32_t checksum;
@@ -39,5 +41,19 @@ enum columba_error frame_header_decode(const uint8_t *bytes, struct frame *out_f
 bool frame_is_intact(const uint8_t *header, struct slice payload);
 /* Writes the header in front of the payload that already stands at header + FRAME_HEADER_BYTES. */
 void frame_header_encode(uint8_t *header, const struct frame *frame);
+
+/* A client asks for a trace by starting a request's payload with the protobuf field 2047, set to 1.
+ * A node that does not know the field ignores it. As it comes first, a node finds it without
+ * decoding, and no request's struct or handler has to know of it. */
+#define FRAME_TRACE_MARK ((const uint8_t[]){0xf8, 0x7f, 0x01})
+#define FRAME_TRACE_MARK_BYTES 3U
+
+static inline bool frame_has_trace_mark(struct slice payload)
+{
+    return payload.size >= FRAME_TRACE_MARK_BYTES &&
+           memcmp(payload.data, FRAME_TRACE_MARK, FRAME_TRACE_MARK_BYTES) == 0;
+}
+/* Converts an encoded request, which must have FRAME_TRACE_MARK_BYTES of space behind it. */
+void frame_trace_mark_add(uint8_t *frame_bytes);
 
 #endif

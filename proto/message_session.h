@@ -18,7 +18,8 @@
     X(HELLO, 1, hello, Hello)                                                                      \
     X(WELCOME, 2, welcome, Welcome)                                                                \
     X(STATUS, 3, status, Status)                                                                   \
-    X(PING, 4, ping, Ping)
+    X(PING, 4, ping, Ping)                                                                         \
+    X(TRACE, 127, trace, Trace)
 
 /* An administrator has a place where clients have none left; it may ask ADMIN and PING only. A
  * newcomer is a node that is not part of the cluster yet, and asks to be. */
@@ -151,6 +152,45 @@ struct message_ping {
     uint64_t progress;
 };
 #define PING_FIELDS(F) F(U64, token) F(BOOL, answer) F(ID, directory_id) F(U64, progress)
+
+/* Of one attempt: enough for a few dozen reads, and about 30 KiB of frames. */
+#define TRACE_STEPS_MAX 512U
+
+/* The numbers are on the wire, and are those of enum columba_trace_event. */
+enum trace_event {
+    TRACE_READ = 1, /* these three have a level, and a TRACE_REPLICA follows for each replica */
+    TRACE_WRITE = 2,
+    TRACE_CONSENSUS = 3,
+    TRACE_REPLICA = 4, /* with UNAVAILABLE if it is down */
+    TRACE_REQUEST = 5,
+    TRACE_DIGEST = 6,
+    TRACE_REPAIR = 7,
+    TRACE_RESPONSE = 8,
+    TRACE_SPECULATION = 9,
+    TRACE_SHARED = 10,
+    TRACE_DONE = 11,
+};
+
+/* A node sends one for each step of a traced request (frame.h) as it happens, under the request's
+ * id, and TRACE_DONE just before the response. The replicas know of no trace. */
+struct message_trace {
+    uint32_t event;      /* enum trace_event */
+    uint64_t elapsed_us; /* since the node began the request */
+    struct slice node;   /* its name */
+    uint32_t type;       /* of the message to or from that node */
+    enum columba_error error;
+    uint32_t consistency;
+    uint32_t needed;
+    bool is_cut;        /* with TRACE_DONE: steps were left out */
+    bool is_restricted; /* with TRACE_DONE: this identity may see no other step */
+};
+#define TRACE_FIELDS(F)                                                                            \
+    F(U32, event)                                                                                  \
+    F(U64, elapsed_us)                                                                             \
+    F(BYTES, node)                                                                                 \
+    F(U32, type)                                                                                   \
+    F(ERROR, error)                                                                                \
+    F(U32, consistency) F(U32, needed) F(BOOL, is_cut) F(BOOL, is_restricted)
 
 /* What stands inside messages. */
 #define SESSION_ROWS(X)                                                                            \

@@ -161,6 +161,11 @@ bool client_is_ready(const struct client *client)
     return client->topology != NULL;
 }
 
+const char *client_address(const struct client *client, uint32_t connection)
+{
+    return connection_of(client, connection)->node->text;
+}
+
 bool client_is_connected(const struct client *client)
 {
     return client->ready_count > 0;

@@ -261,6 +261,8 @@ struct id client_message_id_in(struct client *client, const struct id *sender,
  * a node has been reached: client_is_ready). */
 bool client_node_find(const struct client *client, struct slice name, uint32_t *out_node);
 bool client_node_is_connected(const struct client *client, uint32_t node);
+/* "HOST:PORT" of a connection that a CLIENT_EFFECT_CONNECT has named. */
+const char *client_address(const struct client *client, uint32_t connection);
 /* For a request with a partition that has just succeeded: "HOST:PORT" of the node that served it,
  * or, if that is no replica, of a replica that has not failed. */
 const char *client_replica_address(const struct client *client,

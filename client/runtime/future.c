@@ -6,6 +6,7 @@
 
 #include "base/assert.h"
 #include "client/runtime/library.h"
+#include "client/runtime/tracing.h"
 
 static struct columba_future *future_kept(struct columba_client *client)
 {
@@ -81,6 +82,9 @@ void future_free(struct columba_future *future)
 void future_cancel_parts(struct columba_future *future)
 {
     struct client *core = future->client->core;
+    if (tracing_is_on(future->client)) {
+        tracing_forget(future->client, future);
+    }
     if (future->first.is_under_way) {
         if (future->first.request.lane != 0) {
             library_wake(future->client); /* the next call of its lane becomes due */

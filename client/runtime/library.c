@@ -9,6 +9,7 @@
 #include "client/runtime/library.h"
 #include "client/runtime/login.h"
 #include "client/runtime/resolver.h"
+#include "client/runtime/tracing.h"
 
 /* --- create and destroy ---------------------------------------------------------------------- */
 
@@ -142,6 +143,7 @@ static void client_init(struct columba_client *client, const struct columba_opti
     list_init(&client->connecting);
     list_init(&client->held_files);
     list_init(&client->guards);
+    list_init(&client->traces);
     list_init(&client->alarms);
     resolver_init(&client->resolver);
     list_init(&client->futures);
@@ -253,6 +255,8 @@ void columba_client_destroy(struct columba_client *client)
 {
     if (client != NULL) {
         client->log = NULL; /* the caller may free what it logs to */
+        client->trace = NULL;
+        tracing_forget(client, NULL);
         if (client->login != NULL) {
             client->login->callback = NULL;
         }
@@ -362,9 +366,13 @@ static void node_event_add(struct columba_client *client, enum columba_event_typ
     snprintf(client->node_events[at].text, sizeof(client->node_events[at].text), "%s", text);
 }
 
-static void part_complete(struct client_request *request, const struct message *answer)
+static void part_complete(struct columba_client *client, struct client_request *request,
+                          const struct message *answer)
 {
     struct part *part = container_of(request, struct part, request);
+    if (tracing_is_on(client)) {
+        tracing_report(client, part);
+    }
     part->is_under_way = false;
     part->future->step(part, answer);
 }
@@ -377,6 +385,9 @@ static void effect_send(struct columba_client *client, const struct client_effec
     if (future == NULL || call_may_go_on(future)) {
         const bool is_delegated = future != NULL && !id_is_zero(&future->delegation.user) &&
                                   effect->send.message->type != MESSAGE_PING;
+        if (future != NULL && tracing_is_on(client)) {
+            tracing_sent(client, effect);
+        }
         socket_send(client, effect->connection, effect->send.request_id, effect->send.message,
                     is_delegated ? &future->delegation : NULL);
     }
@@ -400,7 +411,7 @@ void library_effects(struct columba_client *client)
             socket_close(client, effect.connection);
             break;
         case CLIENT_EFFECT_COMPLETE:
-            part_complete(effect.complete.request, effect.complete.answer);
+            part_complete(client, effect.complete.request, effect.complete.answer);
             break;
         case CLIENT_EFFECT_NODE_UP:
             node_up_log(client, effect.node.text);

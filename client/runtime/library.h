@@ -35,6 +35,7 @@
 #include "client/include/columba_report.h"
 #include "client/include/columba_secure.h"
 #include "client/include/columba_store.h"
+#include "client/include/columba_trace.h"
 #include "client/runtime/arguments.h"
 #include "client/runtime/host.h"
 #include "proto/codec.h"
@@ -224,6 +225,9 @@ struct columba_client {
     uint8_t *owner; /* process_mark_create: 1 in its own process */
     columba_log_callback log;
     void *log_user;
+    columba_trace_callback trace; /* NULL: requests are not traced */
+    void *trace_user;
+    struct list traces; /* of requests in flight: tracing.c */
     struct seal_key *key;
     struct identity *identity;  /* NULL: connections are plain */
     struct memo memo;           /* has rows from the first handshake on */

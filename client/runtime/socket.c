@@ -8,7 +8,9 @@
 #include "base/assert.h"
 #include "client/runtime/login.h"
 #include "client/runtime/resolver.h"
+#include "client/runtime/tracing.h"
 #include "client/runtime/websocket.h"
+#include "proto/request.h"
 #include "proto/tunnel.h"
 
 /* --- open and close -------------------------------------------------------------------------- */
@@ -277,11 +279,18 @@ void socket_send(struct columba_client *client, uint32_t number, uint64_t reques
     }
     size_t size =
         FRAME_HEADER_BYTES + encoding.payload_bytes + (delegation == NULL ? 0 : DELEGATION_BYTES);
+    const bool is_traced =
+        tracing_is_on(client) && request_kind_of(message->type) != NULL &&
+        size + FRAME_TRACE_MARK_BYTES <= FRAME_HEADER_BYTES + FRAME_PAYLOAD_MAX_BYTES;
+    size += is_traced ? FRAME_TRACE_MARK_BYTES : 0;
     if (!socket_buffer_reserve(&socket->out, size)) {
         return;
     }
     codec_encode(&encoding, request_id, client_clock(client->core),
                  socket->out.data + socket->out.end);
+    if (is_traced) {
+        frame_trace_mark_add(socket->out.data + socket->out.end);
+    }
     if (delegation != NULL) {
         delegation_wrap(socket->out.data + socket->out.end, delegation);
     }
@@ -371,6 +380,10 @@ static bool frame_received(struct columba_client *client, struct socket *socket,
     enum columba_error error = codec_decode(frame->type, payload, &client->decoding, &message);
     if (error != COLUMBA_OK) {
         return frame_refuse(client, socket, error);
+    }
+    if (message.type == MESSAGE_TRACE) {
+        tracing_received(client, frame->request_id, &message.trace);
+        return true;
     }
     const bool was_offline = client->is_single_address && !client_is_connected(client->core);
     client_received(client->core, number, frame->request_id, frame->clock, &message);

@@ -16,8 +16,6 @@ The help lists each command with what it does, and then the options of all.
     files            list a user's files, delete one, or sweep
     edit             replace a message's text
     delete           delete a message
-                              LOCAL_QUORUM, EACH_QUORUM
-    --key-file FILE           encrypt and decrypt message bodies with the key in
                               FILE (32 bytes or 64 hexadecimal digits)
     --identity FILE           authenticate with this identity file (default:
                               $COLUMBA_IDENTITY); without one, connections are
@@ -31,6 +29,8 @@ The help lists each command with what it does, and then the options of all.
                               table
     --timeout MS              time limit per request, including retries (default
                               10000)
+    --trace                   print each request's coordinator, replicas and times
+                              on standard error
     --version                 print the version
     --help, -h                print this help
   'columba COMMAND --help' shows a command's options and examples.

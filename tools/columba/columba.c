@@ -87,7 +87,10 @@ int main(int argc, char **argv)
                        "argument that starts with a dash.",
         .more = more,
     };
-    struct tool tool = {
-        .program = "columba", .manual = &manual, .listings = listings, .offers_gateway = true};
+    struct tool tool = {.program = "columba",
+                        .manual = &manual,
+                        .listings = listings,
+                        .offers_gateway = true,
+                        .offers_trace = true};
     return (int)tool_run(&tool, argc, (const char **)(void *)argv, command_table);
 }

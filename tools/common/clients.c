@@ -18,6 +18,7 @@ static bool client_open(struct clients *clients, struct tool *tool,
         tool_say_error(tool, "starting", &error);
         return false;
     }
+    tool_trace_attach(tool, client);
     clients->each[clients->count++] = client;
     struct epoll_event ready = {.events = EPOLLIN, .data.ptr = client};
     return epoll_ctl(clients->fd, EPOLL_CTL_ADD, columba_fd(client), &ready) == 0;

@@ -136,6 +136,7 @@ bool tool_connect(struct tool *tool, enum tool_exit *out_exit)
     if (tool->client == NULL && !client_make(tool, out_exit)) {
         return false;
     }
+    tool_trace_attach(tool, tool->client);
     if (tool->bucket_url != NULL && !tool_bucket_read(tool, tool->bucket_url, &tool->bucket)) {
         *out_exit = TOOL_USAGE;
         return false;

@@ -73,6 +73,7 @@ struct tool {
     char *timeout;
     uint32_t timeout_ms;  /* 0: the library's */
     int64_t wait_until_s; /* Unix time at which --timeout ends all waits; 0: none has begun */
+    int is_tracing;
     int show_version;
     int show_help;
     int show_manual;
@@ -80,6 +81,7 @@ struct tool {
     bool is_csv;            /* … which prints its list as a table; messages are text */
     bool is_output_cut;     /* for lack of memory */
     bool offers_gateway;    /* has --gateway and its companions */
+    bool offers_trace;      /* has --trace */
     bool is_administrator;  /* asks columba_admin only … */
     bool is_about_keyspace; /* … and takes --keyspace all the same */
     bool was_misused;       /* tool_wrong has said so */
@@ -138,6 +140,9 @@ void tool_secret_clear(struct tool_secret *secret);
 /* What --keyspace or its variable says; NULL: nothing. */
 const char *tool_keyspace(const struct tool *tool);
 
+/* tool_trace.c: with --trace, prints the traces of a client that does not outlive `tool`. */
+void tool_trace_attach(struct tool *tool, struct columba_client *client);
+
 /* tool_bucket.c. It needs tool->client. False: said. */
 bool tool_bucket_read(struct tool *tool, const char *url, struct columba_bucket *bucket);
 /* For a command's own options. After tool_connect, tool_bucket has the bucket, or NULL. */
@@ -166,7 +171,7 @@ const char *tool_device(const struct tool *tool, const char *otherwise);
 enum tool_exit tool_parse_globals(struct tool *tool, int argc, const char **argv, int *out_argc,
                                   const char ***out_argv);
 /* Fills a table of this many rows with the options that every command takes. */
-#define TOOL_GLOBAL_OPTIONS 14
+#define TOOL_GLOBAL_OPTIONS 15
 void tool_global_options(struct tool *tool, struct poptOption *out_table);
 /* Finds the command of that name; NULL, with a message that suggests the nearest one. */
 const struct tool_command *tool_find_command(struct tool *tool, const char *name);

@@ -44,6 +44,8 @@ void tool_global_options(struct tool *tool, struct poptOption *out_table)
          tool->listings ? "text|json|csv" : "text|json"},
         {"timeout", 0, POPT_ARG_STRING, &tool->timeout, 0,
          "time limit per request, including retries (default 10000)", "MS"},
+        {"trace", 0, POPT_ARG_NONE, &tool->is_tracing, 0,
+         "print each request's coordinator, replicas and times on standard error", NULL},
         {"version", 0, POPT_ARG_NONE, &tool->show_version, 0, "print the version", NULL},
         {"help", 'h', POPT_ARG_NONE, &tool->show_help, 0, "print this help", NULL},
         {"manual", 0, POPT_ARG_NONE | POPT_ARGFLAG_DOC_HIDDEN, &tool->show_manual, 0,
@@ -52,6 +54,9 @@ void tool_global_options(struct tool *tool, struct poptOption *out_table)
     };
     for (size_t i = 0; i < TOOL_GLOBAL_OPTIONS; i++) {
         const void *value = table[i].arg;
+        if (value == &tool->is_tracing && !tool->offers_trace) {
+            continue;
+        }
         if (tool->offers_gateway ||
             (value != &tool->gateway && value != &tool->jwt_file && value != &tool->ca_file)) {
             *out_table = table[i];

@@ -3,6 +3,8 @@
  * options. popt replaces a value without freeing it, so an option that the command sets is one
  * whose pointer differs from the shell's.
  */
+#include <columba_trace.h>
+
 #include "base/assert.h"
 #include "tools/common/tool.h"
 
@@ -28,12 +30,15 @@ enum tool_exit tool_run_within(const struct tool *shell, int argc, const char **
                         .manual = shell->manual,
                         .listings = shell->listings,
                         .offers_gateway = shell->offers_gateway,
+                        .offers_trace = shell->offers_trace,
+                        .is_tracing = shell->is_tracing,
                         .shell = shell};
 #define X(option) tool.option = shell->option;
     CLIENT_OPTIONS(X)
     X(format)
 #undef X
     const enum tool_exit result = tool_dispatch(&tool, argc, argv);
+    columba_client_set_trace(shell->client, NULL, NULL);
 #define X(member) tool.member = tool.member == shell->member ? NULL : tool.member;
     CLIENT_OPTIONS(X)
     X(format)

@@ -6,6 +6,7 @@
 #include "node/core/machine/peer_status.h"
 #include "node/core/replica/hint_entry.h"
 #include "node/core/state.h"
+#include "node/core/trace_steps.h"
 
 /* ---- replicas that miss it ---- */
 
@@ -351,6 +352,9 @@ void write_start(struct core *core, struct op *op, const struct partition *parti
                           cluster_datacenter(&core->cluster));
     if (partition->replicas->after != 0) {
         consistency_plan_outlast(&write->plan, partition->replicas);
+    }
+    if (op_is_traced(op)) {
+        trace_plan(core, op, TRACE_WRITE, partition->replicas, level, write->plan.needed);
     }
     uint16_t alive = partition_alive(&core->cluster, partition);
     if (!consistency_is_possible(&write->plan, alive, &op->status.needed, &op->status.received)) {

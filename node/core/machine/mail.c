@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "node/core/machine/tail.h"
 #include "node/core/state.h"
+#include "node/core/trace_steps.h"
 
 struct letter_node {
     struct letter letter;
@@ -51,6 +52,9 @@ void mail_ask(struct core *core, uint16_t node, op_ref op, const struct message 
     struct op *asker = op == 0 ? NULL : op_find(core, op);
     if (asker != NULL) {
         asker->asked_ms = (uint16_t)core->now_ms;
+        if (op_is_traced(asker)) {
+            trace_request(core, asker, node, message);
+        }
     }
     if (node == core->config.self) {
         mail_put(core, &(struct letter){.op = op, .message = message});

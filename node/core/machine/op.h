@@ -128,6 +128,9 @@ struct op {
     struct arena arena;
     uint16_t stage_ms[REQUEST_STAGES - 1]; /* trace.c */
     uint16_t asked_ms; /* the low bits of the time of its last request to a replica */
+    /* trace_steps.h: the operation whose client gets the steps. */
+    uint16_t tracer_generation; /* the low bits */
+    uint32_t tracer;            /* its index + 1; 0: none */
 
     void *request; /* of the request's own file */
     struct act *act;

@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "node/core/state.h"
+#include "node/core/trace_steps.h"
 
 /* One more than there are, so that none of them ends it before all have begun. */
 void parts_begin(struct parts *parts, op_next *done)
@@ -25,6 +26,7 @@ struct op *part_begin(struct core *core, struct op *whole, struct parts *parts, 
     *part = (struct part){.whole = op_reference(whole), .parts = parts, .index = index};
     op->request = part;
     op->reserve = whole->reserve;
+    op_trace_inherit(op, whole);
     parts->left++;
     return op;
 }

@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "node/core/state.h"
+#include "node/core/trace_steps.h"
 
 static bool is_awaiting(const struct op *op)
 {
@@ -198,6 +199,9 @@ static void listener_tell(struct core *core, struct op *op, uint16_t phase, uint
                           const struct message *message)
 {
     COLUMBA_ASSERT(node < core->cluster.peer_count && message != NULL);
+    if (op_is_traced(op)) {
+        trace_response(core, op, node, message);
+    }
     if (stage_listens(op, phase)) {
         delay_sample(core, op, node, message);
         op->answered(core, op, node, message);

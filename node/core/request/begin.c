@@ -6,6 +6,7 @@
 #include "node/core/coordinator/levels.h"
 #include "node/core/machine/answer.h"
 #include "node/core/state.h"
+#include "node/core/trace_steps.h"
 
 void request_reject(struct core *core, const struct event *event, enum columba_error error,
                     const char *text)
@@ -46,6 +47,9 @@ struct op *request_begin(struct core *core, const struct event *event, uint32_t 
     op->connection = event->request.connection;
     op->request_id = event->request.request_id;
     op->consistency = (uint8_t)consistency;
+    if (event->request.is_traced) {
+        op_trace_begin(op);
+    }
     if (state_size > 0) {
         op->request = op_allocate(op, state_size);
         if (op->request == NULL) {

@@ -14,6 +14,7 @@
 #include "node/core/request/table.h"
 #include "node/core/state.h"
 #include "node/core/task/cleanup/erasure_mark.h"
+#include "node/core/trace_steps.h"
 
 struct import {
     struct erasure_lookup erasures;
@@ -113,6 +114,7 @@ static struct op *part_begin(struct core *core, struct op *op,
     }
     *state = (struct import_part){.import = op_reference(op), .row = *row};
     part->request = state;
+    op_trace_inherit(part, op);
     return part;
 }
 

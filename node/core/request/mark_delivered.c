@@ -15,6 +15,7 @@
 #include "node/core/request/fragment.h"
 #include "node/core/request/table.h"
 #include "node/core/state.h"
+#include "node/core/trace_steps.h"
 
 /* Of one request, at once. */
 #define PARTS_MAX 8u
@@ -128,6 +129,7 @@ static void part_begin(struct core *core, struct op *op, const struct message_de
     }
     *state =
         (struct delivery_part){.delivery = op_reference(op), .user = delivery->user, .mark = *mark};
+    op_trace_inherit(part, op);
     /* Without memory, here or for the request's, nobody is told; the mark is set all the same. */
     (void)op_keep(part, delivery->name, &state->name);
     part->request = state;

@@ -6,6 +6,7 @@
 #include "base/id_buckets.h"
 #include "base/sm.h"
 #include "node/core/request/import_members.h"
+#include "node/shell/net/traced.h"
 #include "node/shell/node.h"
 #include "node/shell/report/full_disks.h"
 #include "proto/codec.h"
@@ -137,6 +138,9 @@ void request_answer(struct node *node, struct request *request, const struct mes
     struct connection *connection = request->connection;
     uint64_t asked_id = request->asked_id;
     struct held *held = request->held;
+    if (request->is_traced) {
+        traced_end_send(request);
+    }
     intake_give_back(&node->intake, connection == NULL ? NULL : &connection->asker,
                      &request->ticket);
     fair_queue_finish(&node->intake.fair, &request->share, message, node_now_ms(node));
@@ -172,6 +176,10 @@ void connection_reply(struct node *node, uint64_t request_id, const struct messa
     struct request *request = requests_find(&node->requests, request_id);
     if (request == NULL) {
         node->counters.replies_dropped++;
+        return;
+    }
+    if (message->type == MESSAGE_TRACE) {
+        traced_step_send(request, &message->trace);
         return;
     }
     if (message->type == MESSAGE_STATUS && audit_is_denial(message->status.error) &&
@@ -316,6 +324,7 @@ static void request_give(struct connection *connection, const struct frame *fram
                  node->directory.formats
                      .active<ENCRYPTION_SINCE, .is_new_cluster = node->directory.formats.origin>
                          node->directory.formats.active,
+             .is_traced = request != NULL && request->is_traced && traced_shows_steps(request),
              .keyspace = connection->keyspace,
              .message = message},
     };
@@ -446,6 +455,7 @@ static void request_handle(struct connection *connection, const struct frame *fr
         }
         request = request_take(connection, frame, as);
         if (request != NULL) {
+            request->is_traced = frame->is_traced;
             request->share = *share;
             *share = (struct fair_ticket){0};
             if (message->type == MESSAGE_SYNC) {
@@ -630,8 +640,9 @@ static void connection_frame(struct stream *stream, const struct frame *frame, s
     struct connection *connection = connection_of(stream);
     struct frame inner = *frame;
     struct delegation as;
+    inner.is_traced = frame_has_trace_mark(payload);
     if (frame->type != FRAME_DELEGATED || connection->state != CONNECTION_CLIENT) {
-        frame_handle(connection, frame, payload, &undelegated, false);
+        frame_handle(connection, &inner, payload, &undelegated, false);
     } else if (!delegation_unwrap(&inner, &payload, connection->keyspace, &as)) {
         frame_refuse(connection, frame, ERR_NOT_SUPPORTED, "this request cannot be made as a user");
     } else if (passport_holder(stream) != NULL) {

@@ -56,6 +56,8 @@ struct request *requests_take(struct requests *requests, struct connection *conn
     request->started_ns = now_ns;
     request->act = NULL;
     request->held = NULL;
+    request->is_traced = false;
+    request->trace_steps = 0;
     request->load = NULL;
     request->share = (struct fair_ticket){0};
     request->generation++;

@@ -44,7 +44,9 @@ struct request {
     struct user_load *load; /* that counts it; NULL: it is no user's */
     uint32_t generation;
     uint32_t next_free;
-    uint8_t type; /* enum message_type; 0: the place is free */
+    uint8_t type;         /* enum message_type; 0: the place is free */
+    bool is_traced;       /* traced.h */
+    uint16_t trace_steps; /* above TRACE_STEPS_MAX: some were left out */
 };
 
 struct requests {

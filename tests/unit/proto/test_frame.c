@@ -98,6 +98,20 @@ static void the_checksum_does_not_change(void **state)
     assert_memory_equal(bytes + 24, expected, 4);
 }
 
+static void the_trace_mark_is_field_2047_in_front_of_the_payload(void **state)
+{
+    (void)state;
+    uint8_t bytes[FRAME_HEADER_BYTES + 9] = {0};
+    const struct slice payload = slice_of(bytes + FRAME_HEADER_BYTES, 9);
+    frame_of(bytes, "pigeon");
+    assert_false(frame_has_trace_mark(slice_of(payload.data, 6)));
+    frame_trace_mark_add(bytes);
+    assert_memory_equal(payload.data, "\xf8\x7f\x01pigeon", 9);
+    assert_true(frame_is_intact(bytes, payload));
+    assert_true(frame_has_trace_mark(payload));
+    assert_false(frame_has_trace_mark(slice_of(payload.data, 2)));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -107,6 +121,7 @@ int main(void)
         cmocka_unit_test(other_formats_and_sizes_have_their_own_errors),
         cmocka_unit_test(the_largest_payload_is_the_limit),
         cmocka_unit_test(the_checksum_does_not_change),
+        cmocka_unit_test(the_trace_mark_is_field_2047_in_front_of_the_payload),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

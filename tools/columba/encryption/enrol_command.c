@@ -185,6 +185,7 @@ static bool token_connect(struct tool *tool, const char *token, enum tool_exit *
         *out_exit = TOOL_FAILED;
     }
     columba_options_destroy(options);
+    tool_trace_attach(tool, tool->client);
     return tool->client != NULL;
 }
 

@@ -7,6 +7,7 @@
 #include "node/core/coordinator/members/members.h"
 #include "node/core/coordinator/read/read.h"
 #include "node/core/state.h"
+#include "node/core/trace_steps.h"
 #include "proto/pair.h"
 
 /* Admissions that are looked at before another one reads the members. */
@@ -319,6 +320,9 @@ static bool waits_for_other(struct core *core, struct op *op)
         struct admission *other = container_of(at, struct admission, loading);
         if (id_equal(&other->conversation, &op->admission->conversation)) {
             op->committed = others_loaded;
+            if (op_is_traced(op)) {
+                trace_shared(core, op, admission_level(core, op));
+            }
             list_append(&other->waiting, &op->link);
             return true;
         }

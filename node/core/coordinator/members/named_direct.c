@@ -7,6 +7,7 @@
 #include "node/core/coordinator/read/read.h"
 #include "node/core/coordinator/write.h"
 #include "node/core/state.h"
+#include "node/core/trace_steps.h"
 #include "node/store/row/key.h"
 
 /* Inbox entries that are compared at once. */
@@ -164,6 +165,7 @@ static void search_continue(struct core *core, struct op *op, struct search *sea
         if (step != NULL) {
             step->request = search;
             step->consistency = op->consistency;
+            op_trace_inherit(step, op);
             step_run(core, step);
             return;
         }

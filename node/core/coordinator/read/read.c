@@ -12,6 +12,7 @@
 #include "node/core/machine/clock.h"
 #include "node/core/machine/peer_status.h"
 #include "node/core/state.h"
+#include "node/core/trace_steps.h"
 #include "node/store/scan/fingerprint_scan.h"
 
 static const uint16_t moves[] = {[READ_ASKING] = SM_TO(READ_ASKING_IN_FULL) | SM_TO(READ_DONE),
@@ -183,6 +184,9 @@ static bool read_race(struct core *core, struct coordinated_read *read)
     }
     slow_replicas_note(core, read, (unsigned)another);
     if (retry_budget_take(&core->read_pace)) {
+        if (op_is_traced(read->op)) {
+            trace_speculation(core, read->op);
+        }
         read_ask_another(core, read->op);
     }
     return true;
@@ -761,6 +765,9 @@ void read_start_batched(struct core *core, struct op *op, const struct partition
         uint8_t all = (uint8_t)__builtin_popcount(alive);
         read->plan = (struct consistency_plan){
             .group_count = 1, .needed = all, .groups = {{.members = alive, .needed = all}}};
+    }
+    if (op_is_traced(op)) {
+        trace_plan(core, op, TRACE_READ, read->partition.replicas, level, read->plan.needed);
     }
     if (!consistency_is_possible(&read->plan, alive, &op->status.needed, &op->status.received)) {
         core->counters.unavailable++;

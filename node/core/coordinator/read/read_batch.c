@@ -5,6 +5,7 @@
 #include "node/core/machine/peer_status.h"
 #include "node/core/machine/tail.h"
 #include "node/core/state.h"
+#include "node/core/trace_steps.h"
 
 struct batch_entry {
     struct batch_entry *next;
@@ -85,6 +86,9 @@ static void entry_send_alone(struct core *core, uint16_t node, const struct batc
     if (message != NULL) {
         message->read = op->read->query;
         message->read.flags = entry->flags;
+        if (op_is_traced(op)) {
+            trace_request(core, op, node, message);
+        }
         effects_send(&core->effects, node, entry->read, message);
     }
 }

@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "node/core/state.h"
+#include "node/core/trace_steps.h"
 
 /* In the arena of the operation that waits. */
 struct page_wait {
@@ -49,5 +50,6 @@ void read_page_start(struct core *core, struct op *op, const struct partition *p
     *wait = (struct page_wait){.op = op, .done = done};
     reader->request = wait;
     reader->hands_on = op->hands_on;
+    op_trace_inherit(reader, op);
     read_start(core, reader, partition, query, level, page_read);
 }

@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/id_buckets.h"
 #include "node/core/state.h"
+#include "node/core/trace_steps.h"
 
 /* Reads that are looked at before another one begins: many of one partition at once differ, or are
  * few. */
@@ -156,5 +157,8 @@ void shared_read_start(struct core *core, struct op *op, const struct partition 
     bool has_begun = shared->step != core->steps;
     op->committed = next;
     core->counters.reads_shared++;
+    if (op_is_traced(op)) {
+        trace_shared(core, op, level);
+    }
     list_append(has_begun ? &shared->later : &shared->waiting, &op->link);
 }

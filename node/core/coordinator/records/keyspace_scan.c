@@ -5,6 +5,7 @@
 #include "node/core/machine/partition.h"
 #include "node/core/machine/peer_status.h"
 #include "node/core/state.h"
+#include "node/core/trace_steps.h"
 
 /* Bounds the responses that one page keeps. */
 #define ROUNDS_MAX 64u
@@ -211,6 +212,9 @@ static void round_begin(struct core *core, struct op *op)
     scan->request = request_make(core, op, range.up_to);
     consistency_plan_init(&scan->plan, cluster->topology, range.replicas, fetch->level,
                           cluster_datacenter(cluster));
+    if (op_is_traced(op)) {
+        trace_plan(core, op, TRACE_READ, range.replicas, fetch->level, scan->plan.needed);
+    }
     if (scan->request == NULL) {
         op_refuse(core, op, ERR_NO_MEMORY, NULL);
     } else if (!consistency_is_met(&scan->plan, scan->possible)) {

@@ -11,6 +11,7 @@
 #include "node/core/machine/partition.h"
 #include "node/core/machine/doubts.h"
 #include "node/core/state.h"
+#include "node/core/trace_steps.h"
 #include "ring/document.h"
 
 /* Two coordinators that each make the other's ballots too low end up apart after some pauses. */
@@ -426,6 +427,18 @@ static void plan_make(const struct core *core, struct round *round)
         !consistency_is_met(&round->plan, partition_alive(&core->cluster, &round->partition));
 }
 
+/* A round has one trace, which the first traced request gets. */
+static void round_trace(struct core *core, struct round *round, const struct op *asker)
+{
+    if (op_is_traced(round->op)) {
+        trace_shared(core, asker, CONSISTENCY_SERIAL);
+        return;
+    }
+    op_trace_inherit(round->op, asker);
+    trace_plan(core, round->op, TRACE_CONSENSUS, round->partition.replicas, CONSISTENCY_SERIAL,
+               round->plan.needed);
+}
+
 static void round_start(struct core *core, const struct partition *partition, struct list *wishes)
 {
     COLUMBA_ASSERT(!list_is_empty(wishes) && round_of(core, &partition->id) == NULL);
@@ -453,6 +466,9 @@ static void round_start(struct core *core, const struct partition *partition, st
     while (!list_is_empty(wishes)) {
         struct register_wish *wish = wish_take(wishes);
         has_changes = has_changes || !wish->is_read;
+        if (op_is_traced(wish->op)) {
+            round_trace(core, round, wish->op);
+        }
         list_append(&round->wishes, &wish->link);
     }
     list_append(bucket_of(core, &partition->id), &round->link);

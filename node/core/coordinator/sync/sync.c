@@ -11,6 +11,7 @@
 #include "node/core/machine/partition.h"
 #include "node/core/replica/session/signal.h"
 #include "node/core/state.h"
+#include "node/core/trace_steps.h"
 
 /* Trimming gives a device up when its row is a quarter of log_retention overdue. A device that
  * listens must stay far from that. */
@@ -364,6 +365,7 @@ static void sync_park(struct core *core, struct op *op, struct session *session)
     session->asking = 0;
     session->connection = op->connection;
     session->request_id = op->request_id;
+    session->is_traced = op_is_traced(op);
     session_rest(core, session, &core->sessions.parked);
     op->connection = 0;
     op_end(core, op);
@@ -699,6 +701,9 @@ static void session_resume(struct core *core, struct session *session, bool must
     sync->must_answer = must_answer;
     op->connection = session->connection;
     op->request_id = session->request_id;
+    if (session->is_traced) {
+        op_trace_begin(op);
+    }
     session->connection = 0;
     session->waits_left = 0; /* it may be parked again, which starts a new period */
     list_remove(&session->in_order);

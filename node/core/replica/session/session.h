@@ -104,6 +104,7 @@ struct session {
     uint64_t at_ms;       /* parked or idle since */
     uint64_t connection;  /* parked: whom to answer; 0: not parked */
     uint64_t request_id;
+    bool is_traced;    /* that request */
     uint64_t asked_on; /* the connection of the last request; 0: it has closed */
     uint64_t compared_ms;
     uint64_t stored_ms;
