@@ -60,6 +60,7 @@ struct tool {
     const struct tool_listing *listing;  /* with is_csv, after tool_parse */
     /* What to do in place of another program's command, or NULL. May be NULL itself. */
     const char *(*advise)(const char *command);
+    const struct tool *shell; /* that runs this command; NULL: it runs by itself */
     char *contact;
     char *keyspace;
     char *consistency;
@@ -72,6 +73,7 @@ struct tool {
     char *timeout;
     uint32_t timeout_ms;  /* 0: the library's */
     int64_t wait_until_s; /* Unix time at which --timeout ends all waits; 0: none has begun */
+    int is_tracing;
     int show_version;
     int show_help;
     int show_manual;
@@ -79,6 +81,7 @@ struct tool {
     bool is_csv;            /* … which prints its list as a table; messages are text */
     bool is_output_cut;     /* for lack of memory */
     bool offers_gateway;    /* has --gateway and its companions */
+    bool offers_trace;      /* has --trace */
     bool is_administrator;  /* asks columba_admin only … */
     bool is_about_keyspace; /* … and takes --keyspace all the same */
     bool was_misused;       /* tool_wrong has said so */
@@ -122,6 +125,12 @@ enum tool_exit tool_completion_command(struct tool *tool, int argc, const char *
 /* A whole program of commands: globals, the command, its run function, everything let go. */
 enum tool_exit tool_run(struct tool *tool, int argc, const char **argv,
                         const struct tool_command *commands);
+/* The part of tool_run that reads the options, runs the command and ends its output. */
+enum tool_exit tool_dispatch(struct tool *tool, int argc, const char **argv);
+/* tool_within.c: runs one command, with the shell's global options as its defaults. */
+enum tool_exit tool_run_within(const struct tool *shell, int argc, const char **argv);
+/* The shell's client. NULL: there is no shell, or the command's options need another client. */
+struct columba_client *tool_shared_client(const struct tool *tool);
 /* Makes tool->client. False: said why; *out_exit says how to end. */
 bool tool_connect(struct tool *tool, enum tool_exit *out_exit);
 /* The options of a client as the globals say, for programs that need more of it. */
@@ -130,6 +139,9 @@ void tool_clear(struct tool *tool);
 void tool_secret_clear(struct tool_secret *secret);
 /* What --keyspace or its variable says; NULL: nothing. */
 const char *tool_keyspace(const struct tool *tool);
+
+/* tool_trace.c: with --trace, prints the traces of a client that does not outlive `tool`. */
+void tool_trace_attach(struct tool *tool, struct columba_client *client);
 
 /* tool_bucket.c. It needs tool->client. False: said. */
 bool tool_bucket_read(struct tool *tool, const char *url, struct columba_bucket *bucket);
@@ -159,7 +171,7 @@ const char *tool_device(const struct tool *tool, const char *otherwise);
 enum tool_exit tool_parse_globals(struct tool *tool, int argc, const char **argv, int *out_argc,
                                   const char ***out_argv);
 /* Fills a table of this many rows with the options that every command takes. */
-#define TOOL_GLOBAL_OPTIONS 14
+#define TOOL_GLOBAL_OPTIONS 15
 void tool_global_options(struct tool *tool, struct poptOption *out_table);
 /* Finds the command of that name; NULL, with a message that suggests the nearest one. */
 const struct tool_command *tool_find_command(struct tool *tool, const char *name);
