@@ -151,10 +151,10 @@ class World:
         return members
 
     def run(self, path, options, truth, commit):
-        for extra in ([], truth):
-            dry = self.columba("import", "--dry-run", path, *options, *extra)
-            result = self.columba("import", path, *options, *extra)
-            print(path, *options, *extra, "->", result.returncode, result.stderr)
+        for given in (options, truth):
+            dry = self.columba("import", "--dry-run", path, *given)
+            result = self.columba("import", path, *given)
+            print(path, *given, "->", result.returncode, result.stderr)
             assert dry.returncode == result.returncode, dry.stderr
             if result.returncode == 0:
                 commit(json.loads(result.stdout)["names"])
