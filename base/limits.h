@@ -60,6 +60,9 @@
  */
 #define WIDE_KEY_MAX_BYTES 200u
 #define WIDE_NAME_MAX_BYTES 64u
+#define WIDE_PARTITION_MAX_BYTES 4096U
+/* A table's name, a zero byte and a partition's key. */
+#define PARTITION_NAME_MAX_BYTES (NAME_MAX_BYTES + 1U + WIDE_PARTITION_MAX_BYTES)
 #define WIDE_ELEMENT_MAX_BYTES 128u
 #define WIDE_VALUE_MAX_BYTES BODY_MAX_BYTES
 /* What a replica takes of columns in one row; with more than five replicas less (ROW_MAX_BYTES). */

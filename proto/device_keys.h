@@ -21,6 +21,22 @@ static inline struct slice device_keys_recent_names(void)
     return slice_of("\1", 1);
 }
 
+/* Whether a row with this key and column looks like one of these. The id does not tell. */
+static inline bool device_keys_resembles(struct slice key, struct slice column)
+{
+    if (slice_equal(key, device_keys_suspension())) {
+        return slice_equal(column, slice_of_text("suspended"));
+    }
+    if (key.size == ID_BYTES) {
+        return slice_equal(column, slice_of_text(DEVICE_KEYS_SECRET_COLUMN));
+    }
+    const size_t public_bytes = DEVICE_KEYS_PIN_BYTES - 1;
+    const bool is_of_key = key.size == public_bytes || key.size == DEVICE_KEYS_PIN_BYTES ||
+                           key.size == public_bytes + ID_BYTES;
+    return (is_of_key || slice_equal(key, device_keys_recent_names())) &&
+           slice_equal(column, slice_of_text(DEVICE_KEYS_COLUMN));
+}
+
 /* No table of an application has an empty name. `user` is in its keyspace. */
 static inline struct id device_keys_partition(const struct id *user)
 {

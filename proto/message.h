@@ -17,6 +17,7 @@
 #include "proto/message_replica.h"
 #include "proto/message_session.h"
 #include "proto/message_sync.h"
+#include "proto/tables/message_tables.h"
 
 #define PROTOCOL_VERSION_MIN PROTOCOL_OF_FORMAT(CLUSTER_FORMAT_MIN)
 #define PROTOCOL_VERSION_MAX PROTOCOL_OF_FORMAT(CLUSTER_FORMAT_MAX)
@@ -26,7 +27,8 @@
  * STATUS with ERR_OK is the answer of requests that return nothing else. */
 #define MESSAGE_TYPES(X)                                                                           \
     SESSION_MESSAGES(X)                                                                            \
-    CLIENT_MESSAGES(X) ADMIN_MESSAGES(X) REPLICA_MESSAGES(X) SYNC_MESSAGES(X) RECORDS_MESSAGES(X)
+    CLIENT_MESSAGES(X)                                                                             \
+    ADMIN_MESSAGES(X) REPLICA_MESSAGES(X) SYNC_MESSAGES(X) RECORDS_MESSAGES(X) TABLES_MESSAGES(X)
 
 enum message_type {
 #define X(name, number, member, Type) MESSAGE_##name = (number),

@@ -109,11 +109,16 @@ struct message_wide_write {
     uint32_t removal;     /* enum wide_removal */
     uint64_t stamp;       /* hybrid time of all of it; 0: the coordinator's */
     uint32_t consistency;
-    struct slice name; /* as of a REGISTER_CHANGE */
+    struct slice name; /* of the partition (tables/table_name.h); may be empty */
+    struct slice rows; /* a batch (tables/wide_batch.h), in place of key, columns and removal */
+    bool only_names;   /* it stores the partition's name, and no row */
 };
 #define WIDE_WRITE_FIELDS(F)                                                                       \
     F(NAMED, partition)                                                                            \
-    F(BYTES, key) F(BYTES, columns) F(U32, removal) F(U64, stamp) F(U32, consistency) F(BYTES, name)
+    F(BYTES, key)                                                                                  \
+    F(BYTES, columns)                                                                              \
+    F(U32, removal)                                                                                \
+    F(U64, stamp) F(U32, consistency) F(BYTES, name) F(BYTES, rows) F(BOOL, only_names)
 
 struct message_wide_read {
     struct id partition;
@@ -156,11 +161,13 @@ struct message_wide_change {
     struct slice has;   /* columns that it has with these values, */
     struct slice lacks; /* and that it has with none; of a set, elements */
     uint64_t called;    /* request.h */
+    struct slice name;  /* as of a WIDE_WRITE */
 };
 #define WIDE_CHANGE_FIELDS(F)                                                                      \
     F(NAMED, partition)                                                                            \
     F(BYTES, key)                                                                                  \
-    F(BYTES, columns) F(U32, removal) F(U32, presence) F(BYTES, has) F(BYTES, lacks) F(U64, called)
+    F(BYTES, columns)                                                                              \
+    F(U32, removal) F(U32, presence) F(BYTES, has) F(BYTES, lacks) F(U64, called) F(BYTES, name)
 
 struct message_wide_row {
     struct slice key;

@@ -28,11 +28,14 @@ struct message_records_read {
     uint32_t consistency;
     bool is_stream; /* records that changed, instead of all */
     uint64_t part;
-    uint64_t parts; /* of the stream (record_part_of); 0: it is read whole */
+    uint64_t parts;  /* of the stream (record_part_of); 0: it is read whole */
+    bool with_names; /* of the rows' partitions */
 };
 #define RECORDS_READ_FIELDS(F)                                                                     \
     F(BYTES, position)                                                                             \
-    F(U64, types) F(U32, limit) F(U32, consistency) F(BOOL, is_stream) F(U64, part) F(U64, parts)
+    F(U64, types)                                                                                  \
+    F(U32, limit)                                                                                  \
+    F(U32, consistency) F(BOOL, is_stream) F(U64, part) F(U64, parts) F(BOOL, with_names)
 
 struct message_records {
     struct slice packed;
@@ -41,16 +44,19 @@ struct message_records {
     uint32_t nodes_unread; /* of the stream: nodes whose log could not be read */
     uint64_t reached_ms;   /* of the stream: the position's time; 0 before RECORD_PARTS_SINCE */
     struct slice imports;  /* a varint for each record: when it was imported, or 0; may be empty */
+    struct slice names;    /* [partition id 16][name sized]*, before TABLES_SINCE empty */
 };
 #define RECORDS_FIELDS(F)                                                                          \
     F(BYTES, packed)                                                                               \
-    F(BYTES, position) F(BOOL, more) F(U32, nodes_unread) F(U64, reached_ms) F(BYTES, imports)
+    F(BYTES, position)                                                                             \
+    F(BOOL, more) F(U32, nodes_unread) F(U64, reached_ms) F(BYTES, imports) F(BYTES, names)
 
 struct message_records_merge {
     struct slice packed;
     uint32_t consistency;
+    struct slice names; /* [name sized]* of the rows' partitions; ignored before TABLES_SINCE */
 };
-#define RECORDS_MERGE_FIELDS(F) F(BYTES, packed) F(U32, consistency)
+#define RECORDS_MERGE_FIELDS(F) F(BYTES, packed) F(U32, consistency) F(BYTES, names)
 
 enum keys_source {
     KEYS_OF_RANGE = 1,
@@ -68,12 +74,17 @@ struct message_keys_read {
     struct slice end;
     uint64_t incarnation;
     uint64_t sequence;
+    /* Of a range: lists these partitions instead of `tables`, as a PARTITIONS_READ does. */
+    uint32_t selection;
+    struct slice table_names;
 };
 #define KEYS_READ_FIELDS(F)                                                                        \
     F(U32, source)                                                                                 \
     F(U64, tables)                                                                                 \
     F(U32, limit)                                                                                  \
-    F(U64, topology_version) F(BYTES, begin) F(BYTES, end) F(U64, incarnation) F(U64, sequence)
+    F(U64, topology_version)                                                                       \
+    F(BYTES, begin)                                                                                \
+    F(BYTES, end) F(U64, incarnation) F(U64, sequence) F(U32, selection) F(BYTES, table_names)
 
 struct message_keys {
     enum columba_error error;

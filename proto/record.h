@@ -126,6 +126,7 @@ enum record_form {
     X(WIDE, FIRST, 4, "first", BYTES, BYTES)                                                       \
     X(WIDE, GREATEST, 5, "greatest", BYTES, BYTES)                                                 \
     X(WIDE, ELEMENT, 6, "elements", BYTES, REMOVABLE)                                              \
+    X(WIDE, TRUNCATED, 7, "truncated", NONE, U64)                                                  \
     X(CONTACT, NAME, 1, "name", NONE, BYTES)                                                       \
     X(CONTACT, RULE, 2, "rule", NONE, U8)
 

@@ -177,8 +177,19 @@ static bool needs_profiles_format(const struct message *message)
     }
 }
 
+static bool needs_tables_format(const struct message *message)
+{
+    if (message->type == MESSAGE_WIDE_WRITE) {
+        return message->wide_write.rows.size > 0 || message->wide_write.only_names;
+    }
+    return message->type == MESSAGE_PARTITIONS_READ || message->type == MESSAGE_TABLE_CLEAR;
+}
+
 uint16_t request_format(const struct message *message)
 {
+    if (needs_tables_format(message)) {
+        return TABLES_SINCE;
+    }
     if ((message->type == MESSAGE_CONVERSATION_CREATE &&
          message->conversation_create.encryption != 0) ||
         (message->type == MESSAGE_CONVERSATION_SET && message->conversation_set.encryption != 0)) {

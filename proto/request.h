@@ -65,6 +65,8 @@
     X(WIDE_WRITE, wide_write, STATUS, SHARED, ID(partition), WRITE, STAMPED)                       \
     X(WIDE_READ, wide_read, WIDE_PAGE, SHARED, ID(partition), READ, READS)                         \
     X(WIDE_CLEAR, wide_clear, WIDE_PAGE, SHARED, ID(partition), WRITE, STAMPED)                    \
+    X(PARTITIONS_READ, partitions_read, PARTITIONS, SERVICE, NOBODY, READ, READS)                  \
+    X(TABLE_CLEAR, table_clear, PARTITIONS, SERVICE, NOBODY, BULK, STAMPED)                        \
     X(WIDE_CHANGE, wide_change, WIDE_PAGE, SERVICE, NOBODY, WRITE, ORDERED(key))
 
 enum request_may {

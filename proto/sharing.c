@@ -43,6 +43,11 @@ static enum sharing sharing_of_name(struct slice name)
     return SHARED_WITH_NOBODY;
 }
 
+bool sharing_covers(struct slice name)
+{
+    return sharing_of_name(name) != SHARED_WITH_NOBODY;
+}
+
 /* Up to the next zero byte, and what is behind it. */
 static struct slice part_take(struct slice *name)
 {

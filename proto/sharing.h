@@ -19,6 +19,8 @@
 
 enum sharing { SHARED_WITH_NOBODY = 0, SHARED_WITH_ALL = 1, SHARED_BY_OWNER = 2 };
 
+/* Whether a register or table of this name is one of those shared ones. */
+bool sharing_covers(struct slice name);
 /* Of a register by its name, or of a partition by its table's name, a zero byte, and its key. */
 struct id sharing_id(enum id_kind kind, struct slice name);
 

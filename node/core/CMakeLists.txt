@@ -4,6 +4,7 @@ columba_library(columba_core
         coordinator coordinator/channel coordinator/members coordinator/messages coordinator/read
         coordinator/crowd coordinator/records coordinator/rows coordinator/sync
         task task/cleanup task/delivery task/repair task/streaming request request/change
+        request/tables
     LIBS columba_base columba_proto columba_ring columba_store PkgConfig::XXHASH)
 
 # Tests of whole cores: every order of what is under way between them (tests/unit/node/core/support/race_world.h).
@@ -98,13 +99,13 @@ columba_unit_test(solo LIBS columba_core
     SOURCES ${solo_sources} ${CMAKE_SOURCE_DIR}/tests/sim/model/found.c)
 set(solo_support solo.c ring_cluster.c)
 columba_unit_sources(solo_support ${solo_support})
-foreach(test long_inbox request_growth)
+foreach(test long_inbox request_growth tables)
     columba_unit_test(${test} LIBS columba_core
         SOURCES ${solo_support} ${CMAKE_SOURCE_DIR}/tests/sim/model/found.c)
 endforeach()
 if(COLUMBA_TESTS)
     foreach(name arena_allocate arena_allocate_array arena_allocate_zero arena_copy)
-        foreach(test solo long_inbox request_growth)
+        foreach(test solo long_inbox request_growth tables)
             target_link_options(test_${test} PRIVATE -Wl,--wrap=${name})
         endforeach()
     endforeach()

@@ -10,6 +10,7 @@
 #include "base/limits.h"
 #include "node/core/coordinator/hints.h"
 #include "node/core/coordinator/members/members_cache.h"
+#include "node/core/coordinator/rows/partition_naming.h"
 #include "node/core/coordinator/rows/registers.h"
 #include "node/core/coordinator/read/shared_read.h"
 #include "node/core/coordinator/read/slow_replicas.h"
@@ -119,6 +120,7 @@ struct core {
     struct list admissions; /* that read a conversation's members */
     struct members_cache members;
     struct registers registers;
+    struct named_partitions named_partitions;
     struct hints hints;
     struct takeovers takeovers;
     struct trim trim;

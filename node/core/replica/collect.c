@@ -35,7 +35,7 @@ void collect_note(struct core *core, const struct id *partition, struct slice cl
 static bool is_as_it_was_read(struct core *core, const struct collecting *collecting,
                               struct slice clustering)
 {
-    return collecting->table != TABLE_WIDE ||
+    return !collect_is_of_application(collecting->table) ||
            *written_in(core, &collecting->conversation, clustering) <= collecting->durable;
 }
 

@@ -10,10 +10,15 @@
 #include "node/store/row/schema.h"
 #include "ring/token.h"
 
+static inline bool collect_is_of_application(uint32_t table)
+{
+    return table == TABLE_WIDE || table == TABLE_PARTITION;
+}
 /* Are its rows named by sized keys, rather than by ids? */
 static inline bool collect_names_keys(uint32_t table)
 {
-    return table == TABLE_WIDE || table == TABLE_THREAD || table_follows_message(table);
+    return collect_is_of_application(table) || table == TABLE_THREAD ||
+           table_follows_message(table);
 }
 /* Are there rows in this table that may go? */
 static inline bool collect_takes(uint32_t table)
@@ -22,7 +27,7 @@ static inline bool collect_takes(uint32_t table)
 }
 static inline uint32_t collect_partition_kind(uint32_t table)
 {
-    return table == TABLE_WIDE ? PARTITION_WIDE : PARTITION_CONVERSATION;
+    return collect_is_of_application(table) ? PARTITION_WIDE : PARTITION_CONVERSATION;
 }
 
 /*

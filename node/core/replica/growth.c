@@ -9,6 +9,7 @@
 #include "node/core/state.h"
 #include "node/store/row/key.h"
 #include "node/store/row/row.h"
+#include "node/store/row/truncation.h"
 
 /* A fragment that waits for its row: the state of its operation. */
 struct growth {
@@ -58,6 +59,9 @@ static enum columba_error growth_judge(const struct growth *growth, struct slice
     if (!packed_reader_next(&reader, &stored)) {
         stored.row = slice_of(NULL, 0);
     }
+    if (row.table == TABLE_WIDE && truncation_outdates(stored.row, row.row)) {
+        return ERR_STALE_MEMBERS; /* request/tables/row_write.h */
+    }
     return row_growth_judge(row.table, stored.row, row.row,
                             row_growth_max(row.table, growth->replicas), arena);
 }
@@ -105,7 +109,7 @@ static void row_ask(struct core *core, struct op *op)
 
 /* Changes of a conversation come one after the other. An application's rows have nothing to do with
  * each other, and a partition may have many. */
-static struct id latch_of(const struct message_write *write)
+struct id growth_latch(const struct message_write *write)
 {
     struct id latch = write->partition;
     struct packed_row row;
@@ -136,7 +140,7 @@ bool growth_begin(struct core *core, const struct message_write *write, const st
     growth->write = *write;
     growth->to = *to;
     growth->gather = gather;
-    struct id latch = latch_of(write);
+    struct id latch = growth_latch(write);
     if (!op_keep(op, write->packed, &growth->write.packed) ||
         !latch_take(core, &growth->claim, op, &latch, row_ask)) {
         op_end(core, op);

@@ -23,5 +23,7 @@ bool growth_row(struct slice packed, struct packed_row *out_row);
 /* False: no room. */
 bool growth_begin(struct core *core, const struct message_write *write, const struct answer_to *to,
                   growth_gather *gather);
+/* The latch that the first growing row of the fragment needs. */
+struct id growth_latch(const struct message_write *write);
 
 #endif

@@ -3,10 +3,17 @@
 #include "base/assert.h"
 #include "node/core/replica/log/fold.h"
 #include "node/core/state.h"
+#include "node/store/scan/key_scan.h"
 #include "proto/report.h"
+#include "proto/tables/table_name.h"
 
 /* Their rows must fit into one batch. */
 #define USERS_PER_COMMIT 256u
+
+_Static_assert((int)PARTITIONS_OF_TABLE == LISTING_OF_TABLES &&
+                   (int)PARTITIONS_OF_OTHER_TABLES == LISTING_OF_OTHER_TABLES &&
+                   (int)PARTITIONS_UNNAMED == LISTING_UNNAMED,
+               "a selection is a listing");
 
 struct keys_read {
     struct message_keys_read request;
@@ -107,6 +114,8 @@ static void keys_scan(struct core *core, struct op *op)
                                      .begin = is_range ? request->begin : key_slice(&begin),
                                      .end = is_range ? request->end : key_slice(&end),
                                      .lists_keys = is_range,
+                                     .listing = (uint8_t)request->selection,
+                                     .keys = is_range ? request->table_names : slice_of(NULL, 0),
                                      .tables = request->tables,
                                      .limit_rows = request->limit,
                                      .limit_bytes = PAGE_MAX_BYTES};
@@ -170,7 +179,9 @@ static enum columba_error range_check(const struct core *core,
         return ERR_STALE_TOPOLOGY;
     }
     if (!is_bound(request->begin) || !is_bound(request->end) ||
-        slice_compare(request->begin, request->end) >= 0) {
+        slice_compare(request->begin, request->end) >= 0 ||
+        request->selection > PARTITIONS_UNNAMED ||
+        request->table_names.size > TABLE_NAMES_MAX_BYTES) {
         return ERR_INVALID;
     }
     const struct ring_range range =
@@ -217,7 +228,8 @@ void replica_keys_read(struct core *core, const struct message_keys_read *reques
     }
     op->request = op_allocate(op, sizeof(read));
     if (op->request == NULL || !op_keep(op, request->begin, &read.request.begin) ||
-        !op_keep(op, request->end, &read.request.end)) {
+        !op_keep(op, request->end, &read.request.end) ||
+        !op_keep(op, request->table_names, &read.request.table_names)) {
         op_end(core, op);
         keys_respond(core, to, (struct message_keys){.error = ERR_NO_MEMORY});
         return;

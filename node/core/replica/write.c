@@ -9,6 +9,7 @@
 #include "node/core/replica/page/dead_runs_kept.h"
 #include "node/core/replica/log/fold.h"
 #include "node/core/replica/growth.h"
+#include "node/core/replica/growth_batch.h"
 #include "node/core/replica/hint_entry.h"
 #include "node/core/replica/look.h"
 #include "node/core/replica/page/newest.h"
@@ -200,7 +201,7 @@ static bool rows_gather(struct core *core, const struct message_write *write, ui
             sessions_meet_row(core, &write->partition, &row);
         } else if (row.table == TABLE_INBOX) {
             newest_note(&newest, &row);
-        } else if (row.table == TABLE_WIDE) {
+        } else if (collect_is_of_application(row.table)) {
             collect_note(core, &write->partition, row.clustering);
         }
     }
@@ -327,6 +328,13 @@ static void write_take(struct core *core, const struct message_write *write, uin
     struct waiter waiter;
     struct look_messages messages;
     enum columba_error error = COLUMBA_OK;
+    if (growth_is_of_batch(write)) {
+        error = growth_batch_begin(core, write, to, growth_gathered);
+        if (error != COLUMBA_OK) {
+            write_refuse(core, to, error);
+        }
+        return;
+    }
     if (write_grows(write)) {
         if (!growth_begin(core, write, to, growth_gathered)) {
             write_refuse(core, to, ERR_OVERLOADED);

@@ -9,6 +9,7 @@
 #include "node/core/coordinator/members/version_row.h"
 #include "node/core/coordinator/records/record_row.h"
 #include "node/core/coordinator/records/row_fetch.h"
+#include "node/core/coordinator/rows/partition_naming.h"
 #include "node/core/coordinator/write.h"
 #include "node/core/machine/answer.h"
 #include "node/core/request/begin.h"
@@ -16,8 +17,11 @@
 #include "node/core/state.h"
 #include "node/core/task/cleanup/erasure_mark.h"
 #include "node/store/row/message_end.h"
+#include "node/store/row/truncation.h"
 #include "proto/change.h"
 #include "proto/encryption.h"
+#include "proto/sharing.h"
+#include "proto/tables/table_name.h"
 
 /* In flight for one request. */
 #define WRITES_MAX 64u
@@ -343,6 +347,11 @@ static enum columba_error record_add(struct core *core, struct op *op, const str
         *problem = "a record needs cluster format 22: run `columbactl upgrade finalize`";
         return ERR_NOT_SUPPORTED;
     }
+    if (core->format < TABLES_SINCE && record->type == TABLE_WIDE &&
+        truncation_generation(row) != 0) {
+        *problem = "a record needs cluster format 23: run `columbactl upgrade finalize`";
+        return ERR_NOT_SUPPORTED;
+    }
     const struct fetch_key *added = row_fetch_add(op, key_slice(&key));
     if (added == NULL) {
         return ERR_NO_MEMORY;
@@ -355,6 +364,29 @@ static enum columba_error record_add(struct core *core, struct op *op, const str
     item->row = row;
     const struct row_key decoded = key_decode(key_slice(&key));
     erasure_candidates(&decoded, row, candidate_add, &merge->erasures);
+    return COLUMBA_OK;
+}
+
+static enum columba_error name_add(struct core *core, struct op *op, struct slice name,
+                                   uint16_t keyspace, const char **problem)
+{
+    struct records_merge *merge = op->request;
+    struct partition_name split;
+    if (!partition_name_split(name, &split) || merge->fetch.wanted == merge->fetch.limit) {
+        *problem = "a partition's name is invalid, or there are more names than records";
+        return ERR_INVALID;
+    }
+    struct row_key key = {.partition = sharing_id(ID_WIDE, name), .table = TABLE_PARTITION};
+    id_keyspace_set(&key.partition, keyspace);
+    key.token = token_of_partition(PARTITION_WIDE, &key.partition);
+    const struct key_bytes bytes = row_key_encode(&key);
+    const struct slice row =
+        partition_naming_row(core, name, hlc_next(&core->hlc, core->unix_ms), &op->arena);
+    const struct fetch_key *added = row.size == 0 ? NULL : row_fetch_add(op, key_slice(&bytes));
+    if (added == NULL) {
+        return ERR_NO_MEMORY;
+    }
+    merge->items[added - merge->fetch.keys].row = row;
     return COLUMBA_OK;
 }
 
@@ -386,9 +418,12 @@ void request_records_merge(struct core *core, const struct event *event)
     struct records_merge *merge = op->request;
     merge->has_old_format = event->request.has_old_format;
     merge->lacks_format_22 = event->request.lacks_format_22;
-    merge->items = op_allocate(op, 2 * (size_t)count * sizeof(*merge->items));
+    struct reader names =
+        reader_of(core->format < TABLES_SINCE ? slice_of_text("") : request->names);
+    const uint32_t limit = reader_left(&names) > 0 ? 2 * count : count;
+    merge->items = op_allocate(op, 2 * (size_t)limit * sizeof(*merge->items));
     const bool has_memory =
-        merge->items != NULL && row_fetch_init(op, count) &&
+        merge->items != NULL && row_fetch_init(op, limit) &&
         erasure_lookup_init(op, &merge->erasures, event->request.keyspace,
                             ERASURE_CANDIDATES_MAX(count, request->packed.size));
     enum columba_error error = has_memory ? COLUMBA_OK : ERR_NO_MEMORY;
@@ -397,6 +432,9 @@ void request_records_merge(struct core *core, const struct event *event)
     struct record record;
     while (error == COLUMBA_OK && record_next(&reader, &record)) {
         error = record_add(core, op, &record, event->request.keyspace, &problem);
+    }
+    while (error == COLUMBA_OK && reader_left(&names) > 0) {
+        error = name_add(core, op, reader_sized(&names), event->request.keyspace, &problem);
     }
     if (error != COLUMBA_OK) {
         op_refuse(core, op, error, problem);

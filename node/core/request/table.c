@@ -34,6 +34,9 @@ static void old_format_reject(struct core *core, const struct event *event)
     if (event->request.is_new_cluster) {
         request_reject(core, event, ERR_STARTING,
                        "this works once all nodes of the new cluster have started");
+    } else if (request_format(event->request.message) == TABLES_SINCE) {
+        request_reject(core, event, ERR_NOT_SUPPORTED,
+                       "this needs cluster format 23: run `columbactl upgrade finalize`");
     } else {
         request_reject(core, event, ERR_NOT_SUPPORTED,
                        request_format(event->request.message) == PROFILES_SINCE
@@ -59,7 +62,8 @@ void request_from_client(struct core *core, const struct event *event)
     }
     const uint16_t format = request_format(event->request.message);
     if ((event->request.has_old_format && format >= PROFILES_SINCE) ||
-        (event->request.lacks_format_22 && format >= ENCRYPTION_SINCE)) {
+        (event->request.lacks_format_22 && format >= ENCRYPTION_SINCE) ||
+        (format == TABLES_SINCE && core->format < TABLES_SINCE)) {
         old_format_reject(core, event);
         return;
     }

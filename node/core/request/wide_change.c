@@ -20,6 +20,7 @@
 #include "base/assert.h"
 #include "node/core/coordinator/call_order.h"
 #include "node/core/coordinator/read/read.h"
+#include "node/core/coordinator/rows/partition_naming.h"
 #include "node/core/coordinator/rows/registers.h"
 #include "node/core/coordinator/rows/wide_row.h"
 #include "node/core/coordinator/write.h"
@@ -31,6 +32,7 @@
 #include "node/core/request/wide.h"
 #include "node/core/state.h"
 #include "node/store/row/row.h"
+#include "node/store/row/truncation.h"
 #include "proto/sharing.h"
 #include "proto/wide.h"
 
@@ -56,6 +58,8 @@ struct change {
     struct slice row;      /* as it was read; when the change is proposed, with it */
     struct slice fragment; /* that is proposed */
     bool is_decided;       /* … and the register has taken it */
+    uint64_t stamp;        /* of that fragment */
+    uint64_t naming_mark;  /* coordinator/rows/partition_naming.h */
 };
 
 static void change_end(struct core *core, struct op *op)
@@ -186,6 +190,7 @@ static void fragment_written(struct core *core, struct op *op)
         return;
     }
     if (change->is_decided) {
+        partition_naming_confirm(core, op, change->naming_mark);
         change_answer(core, op);
     }
     register_empty(core, op);
@@ -195,10 +200,14 @@ static void fragment_written(struct core *core, struct op *op)
  */
 static void fragment_write(struct core *core, struct op *op, struct slice fragment)
 {
-    const struct change *change = op->request;
-    const struct message_write write = {
-        .packed = wide_row_pack(change->asked.key, fragment, &op->arena), .is_repair = true};
-    if (write.packed.size == 0) {
+    struct change *change = op->request;
+    const struct partition_naming naming = {
+        .partition = change->asked.partition, .name = change->asked.name, .stamp = change->stamp};
+    struct message_write write = {.packed = wide_row_pack(change->asked.key, fragment, &op->arena),
+                                  .is_repair = true};
+    if (write.packed.size == 0 ||
+        (change->is_decided &&
+         !partition_naming_add(core, op, &naming, &write.packed, &change->naming_mark))) {
         change_refuse(core, op, ERR_NO_MEMORY, "");
         return;
     }
@@ -265,7 +274,9 @@ static enum columba_error fragment_make(struct core *core, struct op *op, uint64
     const struct message_wide_write write = wide_change_write(&change->asked);
     const struct partition partition =
         partition_of(&core->cluster, PARTITION_WIDE, &change->asked.partition);
-    change->fragment = wide_row_make(&write, stamp, &op->arena);
+    change->stamp = stamp;
+    change->fragment =
+        truncation_rebase(change->row, wide_row_make(&write, stamp, &op->arena), stamp, &op->arena);
     if (change->fragment.size == 0) {
         return ERR_NO_MEMORY;
     }
@@ -453,6 +464,7 @@ static void change_begin(struct core *core, const struct event *event,
     latch.bytes[0] ^= 1u;
     if (!op_keep(op, asked->key, &change->asked.key) ||
         !op_keep(op, asked->columns, &change->asked.columns) ||
+        !op_keep(op, asked->name, &change->asked.name) ||
         !op_keep(op, asked->has, &change->asked.has) ||
         !op_keep(op, asked->lacks, &change->asked.lacks) || !op_keep(op, names, &change->names)) {
         op_refuse(core, op, ERR_NO_MEMORY, NULL);

@@ -1,8 +1,11 @@
 /*
  * WIDE_WRITE: columns of an application's row are set or removed, or the row is. One fragment, as
- * everything that is written; who repeats it gives the same stamp, and changes nothing.
+ * everything that is written; who repeats it gives the same stamp, and changes nothing. A batch of
+ * rows is one fragment too.
  */
-#include "node/core/coordinator/rows/file_hold.h"
+#include "node/core/coordinator/rows/partition_naming.h"
+#include "node/core/coordinator/rows/row_batch.h"
+#include "node/core/request/tables/row_write.h"
 #include "node/core/coordinator/rows/wide_row.h"
 #include "node/core/machine/answer.h"
 #include "node/core/machine/clock.h"
@@ -12,14 +15,41 @@
 #include "node/core/request/wide.h"
 #include "node/core/state.h"
 #include "proto/file_rows.h"
+#include "proto/tables/table_name.h"
 
-/* Empty: no memory. */
-static struct slice fragment_make(struct core *core, struct op *op,
-                                  const struct message_wide_write *request)
+/* False: no memory. */
+static bool fragment_make(struct core *core, struct op *op,
+                          const struct message_wide_write *request)
 {
+    struct row_write *writing = op->request;
+    struct slice *packed = &writing->write.packed;
     uint64_t stamp = request->stamp != 0 ? request->stamp : hlc_next(&core->hlc, core->unix_ms);
-    struct slice row = wide_row_make(request, stamp, &op->arena);
-    return row.size == 0 ? row : wide_row_pack(request->key, row, &op->arena);
+    if (request->rows.size > 0) {
+        *packed = row_batch_pack(request->rows, stamp, &op->arena);
+    } else if (!request->only_names) {
+        struct slice row = wide_row_make(request, stamp, &op->arena);
+        *packed = row.size == 0 ? row : wide_row_pack(request->key, row, &op->arena);
+    }
+    const struct partition_naming naming = {.partition = request->partition,
+                                            .name = request->name,
+                                            .stamp = stamp,
+                                            .is_forced = request->only_names};
+    writing->stamp = stamp;
+    return (packed->size > 0 || request->only_names) &&
+           partition_naming_add(core, op, &naming, packed, &writing->naming_mark);
+}
+
+static const char *request_problem(const struct message_wide_write *request)
+{
+    if (!request->only_names) {
+        return request->rows.size > 0 ? row_batch_problem(request) : wide_write_problem(request);
+    }
+    if (request->key.size + request->columns.size + request->rows.size + request->removal > 0) {
+        return "a write that only names a partition cannot have a row";
+    }
+    return partition_name_is_of(request->name, &request->partition)
+               ? NULL
+               : "the name is not this partition's, or its table belongs to Columba itself";
 }
 
 static bool only_removes(const struct message_wide_write *request)
@@ -31,7 +61,7 @@ static bool only_removes(const struct message_wide_write *request)
             return false;
         }
     }
-    return true;
+    return !request->only_names && row_batch_only_removes(request->rows);
 }
 
 static void wide_written(struct core *core, struct op *op)
@@ -44,7 +74,7 @@ static void wide_written(struct core *core, struct op *op)
 
 static void writer_admitted(struct core *core, struct op *op)
 {
-    (op->status.error == COLUMBA_OK ? guarded_write_start : op_finish)(core, op);
+    (op->status.error == COLUMBA_OK ? row_write_start : op_finish)(core, op);
 }
 
 /* Removals go after a time (task/garbage.h). */
@@ -73,7 +103,12 @@ bool wide_stamp_refuse(struct core *core, const struct event *event, uint64_t st
 void request_wide_write(struct core *core, const struct event *event)
 {
     const struct message_wide_write *request = &event->request.message->wide_write;
-    const char *problem = wide_write_problem(request);
+    if ((request->rows.size > 0 || request->only_names) && !id_is_zero(&event->request.user)) {
+        request_reject(core, event, ERR_FORBIDDEN,
+                       "batches and names of partitions need a service identity");
+        return;
+    }
+    const char *problem = request_problem(request);
     if (problem != NULL || request->stamp == 1) {
         request_reject(core, event, ERR_INVALID, problem);
         return;
@@ -81,16 +116,15 @@ void request_wide_write(struct core *core, const struct event *event)
     if (request->stamp != 0 && wide_stamp_refuse(core, event, request->stamp)) {
         return;
     }
-    struct op *op = request_begin(core, event, request->consistency, sizeof(struct guarded_write));
+    struct op *op = request_begin(core, event, request->consistency, sizeof(struct row_write));
     if (op == NULL) {
         return;
     }
-    struct guarded_write *writing = op->request;
-    *writing = (struct guarded_write){.user = event->request.user,
-                                      .partition = request->partition,
-                                      .packed = fragment_make(core, op, request),
-                                      .done = wide_written};
-    if (writing->packed.size == 0) {
+    struct row_write *writing = op->request;
+    writing->write.user = event->request.user;
+    writing->write.partition = request->partition;
+    writing->done = wide_written;
+    if (!fragment_make(core, op, request)) {
         op_refuse(core, op, ERR_NO_MEMORY, NULL);
         return;
     }

@@ -208,6 +208,14 @@ void audit_bulk(struct connection *connection, const struct message *request)
             .argument_count = 1};
         audit_command(connection->node, &connection->stream, &suspend);
     }
+    if (request->type == MESSAGE_TABLE_CLEAR && request->table_clear.position.size == 0 &&
+        name_problem(request->table_clear.table) == NULL) {
+        const struct message_admin clear = {
+            .command = slice_of_text(request->table_clear.drops ? "drop-table" : "truncate-table"),
+            .arguments = &request->table_clear.table,
+            .argument_count = 1};
+        audit_command(connection->node, &connection->stream, &clear);
+    }
     if (request->type == MESSAGE_RECORDS_READ) {
         kind = request->records_read.is_stream ? CHANGES : EXPORT;
     } else if (request->type != MESSAGE_RECORDS_MERGE && request->type != MESSAGE_HISTORY_IMPORT) {

@@ -4,6 +4,7 @@
 #include "node/store/row/erased.h"
 #include "node/store/row/key.h"
 #include "node/store/row/message_end.h"
+#include "node/store/row/partition_row.h"
 #include "node/store/row/row.h"
 
 /* Acts have rows in the same table, and stay: they are few, and an outbox needs them. */
@@ -29,6 +30,8 @@ static bool cell_is_gone(const struct cell *cell, uint64_t unix_ms)
         return cell->expires_at_ms != 0 ? cell->expires_at_ms <= unix_ms
                                         : cell->value.data[0] == WIDE_IS_REMOVED &&
                                               hlc_unix_ms(cell->timestamp) <= unix_ms;
+    case COLUMN_WIDE_TRUNCATED:
+        return hlc_unix_ms(bytes_get_u64_be(cell->value.data)) <= unix_ms;
     default:
         return false; /* by its rule it stays */
     }
@@ -67,6 +70,9 @@ bool row_is_garbage(struct slice key, struct slice row, const struct garbage_tim
     case TABLE_MARK:
     case TABLE_TALLY:
         return times->recorded_ms != 0;
+    case TABLE_PARTITION: /* the scan has seen that no row precedes it */
+        return times->recorded_ms != 0 &&
+               hlc_unix_ms(partition_row_decode(row).name_stamp) <= times->recorded_ms;
     case TABLE_WIDE:
         return times->recorded_ms != 0 && is_gone(row, times->recorded_ms);
     default:

@@ -8,6 +8,7 @@
 #include "base/assert.h"
 #include "node/store/row/cell.h"
 #include "node/store/row/erased.h"
+#include "node/store/row/truncation.h"
 
 struct row_limits row_limits_of(uint8_t table)
 {
@@ -265,6 +266,11 @@ static enum columba_error group_merge(uint8_t table, const struct slice *version
         if (error == COLUMBA_OK) {
             *out_row = versions[0];
         }
+        return error;
+    }
+    const enum columba_error error =
+        table == TABLE_WIDE ? truncation_align(&versions, &count, arena) : COLUMBA_OK;
+    if (error != COLUMBA_OK) {
         return error;
     }
     return is_inbox(table)         ? inbox_merge(versions, count, limits, arena, out_row)

@@ -81,7 +81,8 @@
     X(RECENT, 26, 0)                                                                               \
     X(REGISTER, 27, 0) /* a value that changes by compare-and-set: core/replica/acceptor.h */      \
     X(WIDE, 28, WIDE_KEY_MAX_BYTES) /* an application's rows: a key of 1 to so many bytes */       \
-    X(CONTACT, 29, 16)              /* the other user's id: core/coordinator/contact.h */
+    X(CONTACT, 29, 16)              /* the other user's id: core/coordinator/contact.h */          \
+    X(PARTITION, 30, 0)             /* the name of a partition of WIDE rows: partition_row.h */
 
 /*
  * X(TABLE, NAME, number, RULE, value's least bytes, value's most bytes, sub-key). Column numbers
@@ -171,13 +172,17 @@
     X(REGISTER, PROMISED, 1, MAX, 8, 8, NONE)     /* a ballot; so is the stamp of the next */      \
     X(REGISTER, STATE, 2, LWW, 1, REGISTER_STATE_MAX_BYTES,                                        \
       NONE) /* core/coordinator/register_state.h */                                                \
+    X(PARTITION, NAME, 1, LWW, 3, PARTITION_NAME_MAX_BYTES, NONE)                                  \
+    X(PARTITION, SINCE, 2, FIRST, 0, 0, NONE)                                                      \
+    X(PARTITION, CLEARED, 3, LWW, 1, 1, NONE)                                                      \
     /* Columns of an application's by their rules; the sub-key is the name. */                     \
     X(WIDE, DELETED, 1, LWW, 0, 0, NONE) /* LWW cells up to its stamp are gone */                  \
     X(WIDE, GONE, 2, DEAD, 0, 0, NONE)                                                             \
     X(WIDE, LAST, 3, LWW, 1, 1 + WIDE_VALUE_MAX_BYTES, NAME) /* after a byte: wide_mark */         \
     X(WIDE, FIRST, 4, FIRST, 0, WIDE_VALUE_MAX_BYTES, NAME)                                        \
     X(WIDE, GREATEST, 5, MAX, 0, WIDE_VALUE_MAX_BYTES, NAME)                                       \
-    X(WIDE, ELEMENT, 6, LWW, 1, 1, ELEMENT) /* of a set: is it in there? wide_mark */
+    X(WIDE, ELEMENT, 6, LWW, 1, 1, ELEMENT) /* of a set: is it in there? wide_mark */              \
+    X(WIDE, TRUNCATED, 7, MAX, 8, 8, NONE)  /* a write timestamp: truncation.h */
 
 /* Before the value of LAST and ELEMENT. Of one stamp the removal wins. */
 enum wide_mark { WIDE_IS_SET = 0, WIDE_IS_REMOVED = 1 };

@@ -2,6 +2,7 @@
 
 #include "base/cursor.h"
 #include "node/store/row/key.h"
+#include "node/store/row/partition_row.h"
 
 /* Stepping over this many rows costs about as much as a seek. */
 #define SKIPS_BEFORE_SEEK 16u
@@ -14,6 +15,7 @@ struct key_scan {
     struct scan_result result;
     uint32_t skipped;
     struct key_bytes next_table; /* the first key after the table that is being skipped */
+    struct key_bytes unnamed;    /* the PARTITION key that the last WIDE rows await; may be empty */
 };
 
 static bool table_skip(struct key_scan *scan, struct slice key)
@@ -27,9 +29,44 @@ static bool table_skip(struct key_scan *scan, struct slice key)
     return scan->skipped < SKIPS_BEFORE_SEEK;
 }
 
+static void key_list(struct key_scan *scan, struct slice key)
+{
+    writer_sized(&scan->out, key);
+    scan->result.row_count++;
+}
+
+/* A partition is known to be unnamed once the scan has left it. */
+static void unnamed_flush(struct key_scan *scan, struct slice next)
+{
+    const size_t partition_bytes = KEY_PREFIX_BYTES - 1;
+    if (scan->unnamed.size > 0 &&
+        (next.size == 0 || memcmp(next.data, scan->unnamed.bytes, partition_bytes) != 0)) {
+        key_list(scan, key_slice(&scan->unnamed));
+        scan->unnamed.size = 0;
+    }
+}
+
+static bool partition_visit(struct key_scan *scan, struct slice key, struct slice value)
+{
+    const struct read_query *query = scan->query;
+    if (row_key_table(key) == TABLE_WIDE && query->listing == LISTING_UNNAMED) {
+        memcpy(scan->unnamed.bytes, key.data, KEY_PREFIX_BYTES);
+        scan->unnamed.bytes[KEY_PREFIX_BYTES - 1] = TABLE_PARTITION;
+        scan->unnamed.size = KEY_PREFIX_BYTES;
+    }
+    if (row_key_table(key) != TABLE_PARTITION) {
+        return table_skip(scan, key);
+    }
+    scan->unnamed.size = 0;
+    if (query->listing != LISTING_UNNAMED &&
+        partition_row_is_of(value, query->keys) == (query->listing == LISTING_OF_TABLES)) {
+        key_list(scan, key);
+    }
+    return true;
+}
+
 static bool key_visit(void *context, struct slice key, struct slice value)
 {
-    (void)value;
     struct key_scan *scan = context;
     struct scan_result *result = &scan->result;
     struct slice clustering;
@@ -37,17 +74,20 @@ static bool key_visit(void *context, struct slice key, struct slice value)
         result->error = ERR_CORRUPT;
         return false;
     }
+    unnamed_flush(scan, key);
     if (result->row_count == scan->query->limit_rows || result->looked == ROWS_EXAMINED_MAX) {
         writer_sized(&scan->out, key);
         result->more = true;
         return false;
     }
     result->looked++;
+    if (scan->query->listing != LISTING_ROWS) {
+        return partition_visit(scan, key, value);
+    }
     if ((scan->query->tables & table_bit(row_key_table(key))) == 0) {
         return table_skip(scan, key);
     }
-    writer_sized(&scan->out, key);
-    result->row_count++;
+    key_list(scan, key);
     return true;
 }
 
@@ -76,6 +116,9 @@ struct scan_result key_scan_run(struct engine *engine, const struct read_query *
         resume = scan.next_table;
         range.begin = key_slice(&resume);
     } while (scan.skipped == SKIPS_BEFORE_SEEK && slice_compare(range.begin, range.end) < 0);
+    if (!scan.result.more) {
+        unnamed_flush(&scan, slice_of(NULL, 0));
+    }
     scan.result.packed = writer_done(&scan.out);
     return scan.result;
 }

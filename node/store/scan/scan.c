@@ -237,11 +237,22 @@ static bool is_newest(struct scan_state *state, struct slice key)
     return is_first && row_key_table(key) == TABLE_MESSAGE;
 }
 
+/* A partition keeps its name while a row precedes it, or may do so before the scan's start. */
+static bool is_name_of_rows(const struct scan_state *state, struct slice key)
+{
+    const size_t partition_bytes = KEY_PREFIX_BYTES - 1;
+    const struct slice begin = state->query->begin;
+    return row_key_table(key) == TABLE_PARTITION &&
+           (memcmp(state->table, key.data, partition_bytes) == 0 ||
+            (begin.size >= partition_bytes && memcmp(begin.data, key.data, partition_bytes) == 0));
+}
+
 static bool garbage_visit(void *context, struct slice key, struct slice value)
 {
     struct scan_state *state = context;
-    bool may_go = state->query->finds_all ||
-                  (!is_newest(state, key) && row_is_garbage(key, value, &state->query->garbage));
+    const bool is_needed = is_name_of_rows(state, key);
+    bool may_go = state->query->finds_all || (!is_newest(state, key) && !is_needed &&
+                                              row_is_garbage(key, value, &state->query->garbage));
     if (state->looked == state->query->limit_rows ||
         (may_go && state->row_count == garbage_keys_max(state->query))) {
         writer_sized(&state->out, key);

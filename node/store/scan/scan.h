@@ -49,6 +49,7 @@ struct read_query {
     bool finds_all; /* … of all rows, whatever they are, and up to limit_rows of them */
     struct garbage_times garbage;
     bool lists_keys; /* of `tables` (node/store/scan/key_scan.h) */
+    uint8_t listing; /* with it: enum key_listing, for which `keys` are names of tables */
     /* Reads nothing, but waits for the disk as a read does: engine_table.tables_drop. The result is
      * its row_count. */
     bool drops_tables;

@@ -49,9 +49,12 @@ static bool position_write(struct core *core, struct op *op, struct message_reco
     struct keyspace_scan *scan = scan_of(op);
     if (fetch->visited < fetch->count) {
         const struct fetch_key *next = &fetch->keys[fetch->visited];
-        /* The scan has passed a message that is only read for its reactions. */
-        const bool is_behind = next->is_context && row_key_table(next->key) == TABLE_MESSAGE;
-        next_set(scan, next[is_behind ? 1 : 0].key);
+        /* The scan has passed a message that is only read for its reactions, and a partition's name
+         * is stored after its rows. */
+        const uint8_t table = row_key_table(next->key);
+        const bool is_aside =
+            next->is_context && (table == TABLE_MESSAGE || table == TABLE_PARTITION);
+        next_set(scan, next[is_aside ? 1 : 0].key);
     }
     response->position = key_slice(&scan->next);
     response->more = has_more(scan);
@@ -172,6 +175,8 @@ static const struct message *request_make(struct core *core, struct op *op, uint
     *message = (struct message){.type = MESSAGE_KEYS_READ,
                                 .keys_read = {.source = KEYS_OF_RANGE,
                                               .tables = page->types,
+                                              .selection = page->selection,
+                                              .table_names = page->table_names,
                                               .limit = page->fetch.limit - page->fetch.wanted,
                                               .topology_version = core->cluster.topology->version}};
     return op_keep(op, key_slice(&scan_of(op)->next), &message->keys_read.begin) &&
@@ -201,7 +206,7 @@ static void round_begin(struct core *core, struct op *op)
     const struct cluster *cluster = &core->cluster;
     if (!has_more(scan) || fetch->wanted == fetch->limit || scan->rounds++ == ROUNDS_MAX ||
         core->now_ms > scan->due_ms) {
-        record_page_send(core, op);
+        ((const struct record_page *)op->request)->listed(core, op);
         return;
     }
     const struct ring_range range =

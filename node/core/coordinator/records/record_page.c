@@ -4,6 +4,7 @@
 #include "node/core/coordinator/records/record_row.h"
 #include "node/core/machine/answer.h"
 #include "node/core/state.h"
+#include "node/store/row/partition_row.h"
 #include "proto/report.h"
 
 /* The library unpacks a page to several times its size. A single record may be larger. */
@@ -50,6 +51,21 @@ static bool row_screen(const struct core *core, struct row_fetch *fetch, struct 
     return !table_follows_message(table) || !fetch->keys[key->message].has_ended;
 }
 
+static bool name_append(struct op *op, struct slice key, struct slice row)
+{
+    struct record_page *page = op->request;
+    struct record *name = &page->names[page->name_count];
+    if (!op_keep(op, partition_row_decode(row).name, &name->key)) {
+        op->status.error = ERR_NO_MEMORY;
+        return false;
+    }
+    name->owner = row_key_partition(key);
+    id_keyspace_set(&name->owner, 0);
+    page->bytes += RECORD_HEAD_BYTES + name->key.size;
+    page->name_count += name->key.size > 0;
+    return true;
+}
+
 static bool row_append(struct core *core, struct op *op, struct slice row)
 {
     struct record_page *page = op->request;
@@ -59,6 +75,9 @@ static bool row_append(struct core *core, struct op *op, struct slice row)
     }
     if (row_fetch_has_progress(&page->fetch) && page->bytes + row.size > RECORD_PAGE_BYTES) {
         return false;
+    }
+    if (row.size > 0 && row_key_table(key->key) == TABLE_PARTITION) {
+        return name_append(op, key->key, row);
     }
     if (row.size > 0) {
         struct record *record = &page->records[page->count];
@@ -93,8 +112,14 @@ static void page_respond(struct core *core, struct op *op)
     for (uint32_t i = 0; i < page->count; i++) {
         record_encode(&packed, &page->records[i]);
     }
-    COLUMBA_ASSERT(!packed.failed);
     response->records.packed = writer_done(&packed);
+    struct writer names = writer_of(packed.at, (size_t)(packed.end - packed.at));
+    for (uint32_t i = 0; i < page->name_count; i++) {
+        writer_id(&names, &page->names[i].owner);
+        writer_sized(&names, page->names[i].key);
+    }
+    COLUMBA_ASSERT(!packed.failed && !names.failed);
+    response->records.names = writer_done(&names);
     if (page->has_imports) {
         COLUMBA_ASSERT(!page->imports.failed);
         response->records.imports = writer_done(&page->imports);
@@ -119,11 +144,13 @@ void record_page_send(struct core *core, struct op *op)
     struct record_page *page = op->request;
     op_deadline_clear(op);
     op_phase_next(op);
-    page->records = op_allocate(op, (page->fetch.count + 1) * sizeof(*page->records));
+    const size_t name_room = page->fetch.with_names ? page->fetch.count - page->fetch.wanted : 0;
+    page->records = op_allocate(op, (page->fetch.count + 1 + name_room) * sizeof(*page->records));
     if (page->records == NULL || (page->has_imports && !imports_allocate(op))) {
         op_refuse(core, op, ERR_NO_MEMORY, NULL);
         return;
     }
+    page->names = page->records + page->fetch.count + 1;
     page->fetch.due_ms = core->now_ms + RECORD_PAGE_PHASE_MS;
     page->fetch.visit = row_append;
     page->fetch.done = page_respond;

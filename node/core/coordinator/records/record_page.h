@@ -17,7 +17,10 @@ struct record_page {
     uint16_t keyspace;
     uint64_t types;
     uint64_t part;
-    uint64_t parts; /* 0: every owner is wanted */
+    uint64_t parts;     /* 0: every owner is wanted */
+    uint32_t selection; /* these two: of a scan, as in a KEYS_READ */
+    struct slice table_names;
+    op_next *listed; /* of a scan: what follows once the keys are listed */
     void *source;
     /* Fills in all but the records, from fetch.visited. False: no memory. */
     bool (*position_write)(struct core *core, struct op *op, struct message_records *response);
@@ -26,6 +29,8 @@ struct record_page {
     size_t bytes;
     bool has_imports;
     struct writer imports; /* as in the response */
+    struct record *names;  /* with fetch.with_names: each has only an owner, and the name as key */
+    uint32_t name_count;
 };
 
 bool record_page_wants(const struct record_page *page, struct slice key);

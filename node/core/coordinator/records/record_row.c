@@ -29,7 +29,7 @@ struct field_buffers {
 
 enum partition_kind record_partition_kind(uint8_t table)
 {
-    if (table == TABLE_WIDE) {
+    if (table == TABLE_WIDE || table == TABLE_PARTITION) {
         return PARTITION_WIDE;
     }
     return table < TABLE_USER ? PARTITION_CONVERSATION : PARTITION_USER;
@@ -142,6 +142,12 @@ static bool is_past_id(struct slice bytes, uint64_t unix_ms)
            message_id_unix_ms(&id) <= unix_ms + REPLICA_CLOCK_AHEAD_MAX_MS;
 }
 
+static bool is_past_stamp(struct slice bytes, uint64_t unix_ms)
+{
+    return bytes.size == sizeof(uint64_t) &&
+           hlc_unix_ms(bytes_get_u64_be(bytes.data)) <= unix_ms + REPLICA_CLOCK_AHEAD_MAX_MS;
+}
+
 static bool is_name_of(enum id_kind kind, struct slice name, struct slice id)
 {
     const struct id named = id_of_name(kind, name);
@@ -225,6 +231,10 @@ static const char *value_problem(const struct record *record, const struct recor
         return text_is_valid(record, field) ? NULL : "a name is invalid or does not match its id";
     case FORM_U8:
         return is_choice(column, value) ? NULL : "a role or setting has an unknown value";
+    case FORM_U64:
+        return column->type != TABLE_WIDE || is_past_stamp(value, unix_ms)
+                   ? NULL
+                   : "a row was truncated in the future";
     case FORM_ID:
         return is_past_id(value, unix_ms) ? NULL : "a field names a message from the future";
     case FORM_BINARY:

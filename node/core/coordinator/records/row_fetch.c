@@ -63,8 +63,10 @@ struct fetch_key *row_fetch_add(struct op *op, struct slice key)
     COLUMBA_ASSERT(fetch->wanted < fetch->limit && key.size >= KEY_PREFIX_BYTES);
     uint8_t conversation[KEY_PREFIX_BYTES];
     memcpy(conversation, key.data, KEY_PREFIX_BYTES);
-    conversation[KEY_PREFIX_BYTES - 1] = TABLE_CONVERSATION;
-    const bool has_context = record_partition_kind(row_key_table(key)) == PARTITION_CONVERSATION;
+    const bool has_name = fetch->with_names && row_key_table(key) == TABLE_WIDE;
+    conversation[KEY_PREFIX_BYTES - 1] = has_name ? TABLE_PARTITION : TABLE_CONVERSATION;
+    const bool has_context =
+        has_name || record_partition_kind(row_key_table(key)) == PARTITION_CONVERSATION;
     const struct fetch_key *context =
         key_intern(op, has_context ? slice_of(conversation, KEY_PREFIX_BYTES) : key);
     const bool has_message = fetch->with_messages && table_follows_message(row_key_table(key));

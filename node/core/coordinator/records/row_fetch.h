@@ -3,7 +3,8 @@
  * merged, repaired and monotonic. Rows are visited in the list's order.
  *
  * A key of a conversation's partition is preceded by the conversation's own row, as context. With
- * `with_messages`, a MARK or TALLY key is also preceded by its message's.
+ * `with_messages`, a MARK or TALLY key is also preceded by its message's. With `with_names`, a WIDE
+ * key is preceded by its PARTITION row.
  */
 #ifndef COLUMBA_NODE_CORE_COORDINATOR_ROW_FETCH_H
 #define COLUMBA_NODE_CORE_COORDINATOR_ROW_FETCH_H
@@ -40,6 +41,7 @@ struct row_fetch {
     struct slots slots;
     enum consistency level;
     bool with_messages;
+    bool with_names;
     uint32_t first;  /* index of the key that was added first */
     uint64_t due_ms; /* after it, a fetch with progress starts no more reads; 0: never */
     /* The row of keys[visited], empty if there is none. False ends the fetch before this key. */

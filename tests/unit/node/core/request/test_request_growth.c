@@ -55,6 +55,15 @@ static const struct growth {
     /* Any of a user's devices may have a token. */
     {"send, with a badge", DEVICES},
     {"devices_read", DEVICES},
+    /* A step passes over a bounded number of the keyspace's other partitions (key_scan.h). */
+    {"partitions_read", CHATS},
+    {"partitions_read", ANSWERED},
+    {"partitions_read", CONTACTS},
+    {"partitions_read", MEMBERS},
+    {"table_clear", CHATS},
+    {"table_clear", ANSWERED},
+    {"table_clear", CONTACTS},
+    {"table_clear", MEMBERS},
     /* These filter a bounded number of pages, and then answer with the place to go on from. */
     {"bans_read", MEMBERS},
     {"history, of a sender", MESSAGES},
@@ -239,6 +248,8 @@ static void row_samples_add(void)
     SAMPLE(WIDE_WRITE, wide_write, rows, TEXT("ann"), .columns = city);
     SAMPLE(WIDE_READ, wide_read, .partition = rows);
     SAMPLE(WIDE_CHANGE, wide_change, rows, TEXT("ben"), .columns = city);
+    SAMPLE(PARTITIONS_READ, partitions_read, PARTITIONS_OF_TABLE, TEXT("\1t"));
+    SAMPLE(TABLE_CLEAR, table_clear, TEXT("t"), .stamp = hlc_of_unix_ms(solo.unix_ms));
     SAMPLE(WIDE_CLEAR, wide_clear, rows, .stamp = hlc_of_unix_ms(solo.unix_ms));
 }
 

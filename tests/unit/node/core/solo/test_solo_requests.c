@@ -91,6 +91,8 @@ static void samples_make(uint32_t level)
     LEVELED(MARK_DELIVERED, mark_delivered, ann, &mark, .mark_count = 1);
     LEVELED(HISTORY_IMPORT, history_import, club, &old, .row_count = 1);
     LEVELED(INBOX_IMPORT, inbox_import, &row, 1);
+    LEVELED(PARTITIONS_READ, partitions_read, PARTITIONS_UNNAMED);
+    SAMPLE(TABLE_CLEAR, table_clear, TEXT("t"), .stamp = hlc_of_unix_ms(solo.unix_ms));
     LEVELED(RECORDS_READ, records_read, .limit = 5);
     /* An inbox record of no particular user, with is_archived set. */
     static const uint8_t archived[49] = {19, [18] = 16, [35] = 13, 9, [47] = 1, 1};

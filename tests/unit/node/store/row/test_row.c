@@ -82,8 +82,9 @@ static void tables_have_these_columns(void **state)
         "24/0: 1H32-4096\n"
         "25/32: 1L1-1 2M1-1024\n"
         "26/0:" INBOX_COLUMNS "27/0: 1M8-8 2L1-395264\n"
-        "28/200: 1L0-0 2D0-0 3L1-65537n 4F0-65536n 5M0-65536n 6L1-1e\n"
-        "29/16: 1F0-512 2L1-1\n";
+        "28/200: 1L0-0 2D0-0 3L1-65537n 4F0-65536n 5M0-65536n 6L1-1e 7M8-8\n"
+        "29/16: 1F0-512 2L1-1\n"
+        "30/0: 1L3-4609 2F0-0 3L1-1\n";
     char text[2 * sizeof golden], *at = text;
     for (uint8_t table = 0; table < UINT8_MAX; table++) {
         const bool is_known = schema_table_is_known(table);

@@ -1,0 +1,27 @@
+/*
+ * The write of a client's rows, which may meet rows that a truncation has given a generation
+ * (node/store/row/truncation.h).
+ *
+ * The first attempt assumes that none has one. A replica that knows better rejects it with
+ * STALE_MEMBERS, instead of acknowledging cells that its merge would drop. The coordinator then
+ * reads the rows, and writes the mutation again in their generations.
+ */
+#ifndef COLUMBA_NODE_CORE_REQUEST_ROW_WRITE_H
+#define COLUMBA_NODE_CORE_REQUEST_ROW_WRITE_H
+
+#include "node/core/coordinator/rows/file_hold.h"
+
+/* It is op->request. */
+struct row_write {
+    struct guarded_write write; /* its `done` is set by row_write_start */
+    uint64_t stamp;
+    uint64_t naming_mark; /* partition_naming.h */
+    op_next *done;        /* with op->status */
+
+    struct slice original; /* write.packed, in generation 0 */
+    uint32_t attempts;
+};
+
+void row_write_start(struct core *core, struct op *op);
+
+#endif

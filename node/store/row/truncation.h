@@ -1,0 +1,36 @@
+/*
+ * How truncating a table removes a row's FIRST and GREATEST cells, which no timestamp can
+ * (docs/internals/design/storage.md).
+ *
+ * A version of a WIDE row has a generation: the value of its TRUNCATED cell, or 0. A merge keeps
+ * these cells only from the versions of the highest generation. That is a join, because it orders
+ * versions by generation first. A write that is meant to outlast a truncation must therefore carry
+ * the row's generation.
+ */
+#ifndef COLUMBA_NODE_STORE_TRUNCATION_H
+#define COLUMBA_NODE_STORE_TRUNCATION_H
+
+#include "node/store/row/row.h"
+
+/* Of a row with a deletion and a generation. */
+#define TRUNCATION_ROW_BYTES 32U
+
+uint64_t truncation_generation(struct slice row);
+/* Whether the row has a FIRST or GREATEST cell. */
+bool truncation_needs_generation(struct slice row);
+/* Whether a merge with the stored row would drop cells of the mutation for their generation. */
+bool truncation_outdates(struct slice stored, struct slice mutation);
+
+/* The mutation that deletes a row at `stamp`, and may begin the generation `stamp`. */
+struct slice truncation_mutation(uint64_t stamp, bool begins_generation,
+                                 uint8_t buffer[TRUNCATION_ROW_BYTES]);
+/* What to write in place of a mutation of generation 0 with this timestamp. One from before the
+ * truncation has no effect. Empty: no memory. */
+struct slice truncation_rebase(struct slice stored, struct slice mutation, uint64_t stamp,
+                               struct arena *arena);
+
+/* Before a merge: replaces the versions by those without outdated cells, if there are any. */
+enum columba_error truncation_align(const struct slice **versions, size_t *count,
+                                    struct arena *arena);
+
+#endif
