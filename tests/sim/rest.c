@@ -10,6 +10,7 @@
 #include "tests/sim/workload/pushes.h"
 #include "tests/sim/workload/registers.h"
 #include "tests/sim/faults/rings.h"
+#include "tests/sim/faults/tables.h"
 #include "tests/sim/workload/wide.h"
 
 static bool host_is_settled(const struct host *host, enum rest rest)
@@ -29,7 +30,8 @@ static bool host_is_settled(const struct host *host, enum rest rest)
 
 static bool players_are_done(const struct world *world)
 {
-    bool are_done = pests_are_done(world->pests) && circle_is_done(world->circle);
+    bool are_done = pests_are_done(world->pests) && circle_is_done(world->circle) &&
+                    tables_are_done(world->tables);
     for (uint16_t i = 0; i < WORLD_KEYSPACES; i++) {
         are_done =
             are_done && registers_are_done(world->registers[i]) && wide_is_done(world->wide[i]);

@@ -33,6 +33,7 @@
 #include "tests/sim/faults/upgrades.h"
 #include "tests/sim/faults/uploaders.h"
 #include "tests/sim/faults/turncoat.h"
+#include "tests/sim/faults/tables.h"
 #include "tests/sim/workload/wide.h"
 
 #define SETTLE_STEP_US 200000u
@@ -189,7 +190,7 @@ static void world_create(struct world *world, const struct world_options *option
     const uint32_t copies = uploaders + UPLOADERS * world_has(world, EXTRA_FILES);
     const uint32_t turncoat = copies + WORLD_KEYSPACES;
     world->network = network_create(&world->schedule, &world->trace, options->seed,
-                                    turncoat + TURNCOAT_ENDPOINTS);
+                                    turncoat + TURNCOAT_ENDPOINTS + world_has(world, EXTRA_TABLES));
     network_canary(world->network, slice_of_text(WORLD_CANARY));
     if (world->plan.has_centres) {
         network_distance(world->network, random_between(&world->random, FAR_MIN_US, FAR_MAX_US));
@@ -231,6 +232,7 @@ static void world_create(struct world *world, const struct world_options *option
     world->uploaders = uploaders_create(world, uploaders);
     world->copies = copies_create(world, copies);
     world->turncoat = turncoat_create(world, turncoat);
+    world->tables = tables_create(world, turncoat + TURNCOAT_ENDPOINTS);
     world->follower = follower_create(world, all - 1);
     world->scrubs = scrubs_create(world);
     world->circle = circle_create(world, all);
@@ -251,6 +253,7 @@ static void world_destroy(struct world *world)
     late_sender_destroy(world->late);
     reactions_destroy(world->reactions);
     eraser_destroy(world->eraser);
+    tables_destroy(world->tables);
     follower_destroy(world->follower);
     importer_destroy(world->importer);
     for (uint32_t i = 0; i < listener_count(world); i++) {
@@ -758,6 +761,7 @@ static void run_audit(struct world *world)
         registers_audit(world->registers[i]);
         wide_audit(world->wide[i]);
     }
+    tables_audit(world->tables);
     settle(world);
     run_until(world, world_now_us(world) + SETTLE_STEP_US);
     for (uint16_t i = 0; i < WORLD_KEYSPACES; i++) {
@@ -841,6 +845,7 @@ void world_run(const struct world_options *options, struct world_result *out_res
         registers_start(world->registers[i]);
         wide_start(world->wide[i]);
     }
+    tables_start(world->tables);
     run_weather(world, world->plan.faults_us);
     if (world->plan.has_successor) {
         rings_replace(world);

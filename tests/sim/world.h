@@ -97,6 +97,7 @@ struct upgrades;
     X(BOOTSTRAP, "bootstrap", false, "empty hosts decide alone; with ring, a name is reused")      \
     X(SEVERAL, "several", false, "with ring: several at once in each seed")                        \
     X(SLOW_RELOAD, "slow-reload", false, "pending events take seconds to reload")                  \
+    X(TABLES, "tables", false, "batches of rows race with truncations and drops")                  \
     X(COPIES, "copies", true,                                                                      \
       "clients' requests arrive again, through any node and up to a minute later")                 \
     X(TURNCOAT, "turncoat", true, "a user makes opposite calls, and an answer follows its question")
@@ -223,6 +224,7 @@ struct world {
     /* In either keyspace some players, who use the same names. NULL: not in this seed. */
     struct register_players *registers[WORLD_KEYSPACES];
     struct wide_players *wide[WORLD_KEYSPACES];
+    struct table_players *tables; /* NULL: not in this seed */
     struct model *model;
     struct nemesis *nemesis;
     struct upgrades *upgrades; /* NULL: all hosts run one release */
