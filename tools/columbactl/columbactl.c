@@ -362,6 +362,11 @@ static enum tool_exit run_parsed(struct tool *tool, const struct ctl_command *co
     const bool is_order = command->show == show_repair && tool->argument_count == 0;
     const bool waits = is_order && !given->detaches;
     const struct each_question question = {command->name, waits, command->show};
+    if (command->show == show_endpoints &&
+        (strncmp(tool->arguments[0], "partition", strlen("partition")) == 0) !=
+            (tool->argument_count == 3)) {
+        return tool_wrong(tool, "expected conversation NAME, user NAME or partition TABLE KEY");
+    }
     if (command->show == show_endpoints || command->show == show_ring ||
         command->show == show_ring_ranges) {
         endpoints_take(tool, arguments);
@@ -460,6 +465,7 @@ enum tool_exit ctl_run(struct tool *tool, int argc, const char **argv)
     enum tool_exit result;
     size_t least = command->argument_count - (command->flags & CTL_MAY_LACK ? 1 : 0);
     size_t most = command->flags & CTL_REPEATS ? ARGUMENTS_MAX : command->argument_count;
+    most += command->show == show_endpoints; /* a partition has a table and a key */
     if (tool_parse(tool, argc, argv, table, least, most, &result)) {
         result = run_parsed(tool, command, &given);
     }

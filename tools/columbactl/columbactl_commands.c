@@ -67,9 +67,11 @@ const struct tool_command ctl_command_table[] = {
     {
         .name = "getendpoints",
         .run = ctl_run,
-        .summary = "show the replicas of a conversation or user",
-        .usage = "conversation|user NAME [--node NODE]",
-        .text = "Shows which nodes store a conversation or a user's data.",
+        .summary = "show the replicas of a conversation, user or partition",
+        .usage = "conversation|user NAME [--node NODE]\n"
+                 "partition|partition-hex TABLE KEY [--node NODE]",
+        .text = "Shows which nodes store a conversation, a user's data, or a partition of rows. "
+                "'partition-hex' takes the key in hexadecimal.",
         .examples = "columbactl getendpoints conversation garden",
     },
     {
@@ -100,7 +102,7 @@ const struct tool_command ctl_command_table[] = {
     {
         .name = "top",
         .run = ctl_run,
-        .summary = "show the busiest conversations and users",
+        .summary = "show the busiest conversations, users, tables and partitions",
         .usage = "[--watch] [--node NODE]",
         .text = "Lists the conversations and users with the most requests in the last seconds, "
                 "over all nodes that the contacted node can reach.",

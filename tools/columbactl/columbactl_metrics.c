@@ -32,6 +32,12 @@ void show_top(const json_t *answer)
     top_list_show("Conversation", json_object_get(answer, "conversations"));
     putchar('\n');
     top_list_show("User", json_object_get(answer, "users"));
+    if (json_array_size(json_object_get(answer, "partitions")) > 0) {
+        putchar('\n');
+        top_list_show("Table", json_object_get(answer, "tables"));
+        putchar('\n');
+        top_list_show("Table and partition", json_object_get(answer, "partitions"));
+    }
     if (json_array_size(missing) > 0) {
         show_names("\nNo report from: ", missing);
         putchar('\n');

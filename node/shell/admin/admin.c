@@ -1,6 +1,7 @@
 #include "node/shell/admin/admin.h"
 
 #include <errno.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,6 +15,7 @@
 #include "node/shell/report/report.h"
 #include "node/shell/report/task_report.h"
 #include "node/store/row/key.h"
+#include "proto/sharing.h"
 
 /* ---- reports ---- */
 
@@ -62,9 +64,55 @@ static void version_run(const struct call *call)
     answer_json(call->node, call->request, report_version(call->node));
 }
 
+/* partition TABLE KEY [KEYSPACE], or partition-hex with the key in hexadecimal. */
+static void partition_endpoints_run(const struct call *call, bool is_hex)
+{
+    if (call->argument_count != 3 && call->argument_count != 4) {
+        answer_usage(call);
+        return;
+    }
+    const struct topology_keyspace *keyspace = call->argument_count == 4
+                                                   ? keyspace_find(call, call->arguments[3])
+                                                   : call->node->topology->keyspaces;
+    if (keyspace == NULL) {
+        return; /* it was said */
+    }
+    const struct slice table = call->arguments[1];
+    struct slice key = call->arguments[2];
+    uint8_t decoded[WIDE_PARTITION_MAX_BYTES];
+    if (is_hex) {
+        size_t size = 0;
+        const int failed = sodium_hex2bin(decoded, sizeof(decoded), (const char *)key.data,
+                                          key.size, NULL, &size, NULL);
+        key = slice_of(decoded, failed ? 0 : size);
+    }
+    if (name_problem(table) != NULL || key.size == 0 || key.size > WIDE_PARTITION_MAX_BYTES) {
+        answer_usage(call);
+        return;
+    }
+    uint8_t buffer[PARTITION_NAME_MAX_BYTES];
+    struct writer name = writer_of(buffer, sizeof(buffer));
+    writer_bytes(&name, table);
+    writer_u8(&name, 0);
+    writer_bytes(&name, key);
+    struct id id = sharing_id(ID_WIDE, writer_done(&name));
+    id_keyspace_set(&id, keyspace->number);
+    json_t *report = report_endpoints(call->node, PARTITION_WIDE, "", &id);
+    json_object_set_new(report, "kind", json_string("partition"));
+    json_object_set_new(report, "table", report_text(table));
+    json_object_set_new(report, "name", report_text(call->arguments[2]));
+    answer_json(call->node, call->request, report);
+}
+
 static void getendpoints_run(const struct call *call)
 {
     const struct topology_keyspace *keyspace = call->node->topology->keyspaces;
+    const struct slice first = call->argument_count > 0 ? call->arguments[0] : slice_of(NULL, 0);
+    const bool is_hex = slice_equal(first, slice_of_text("partition-hex"));
+    if (is_hex || slice_equal(first, slice_of_text("partition"))) {
+        partition_endpoints_run(call, is_hex);
+        return;
+    }
     if (call->argument_count != 2 && call->argument_count != 3) {
         answer_usage(call);
         return;

@@ -82,6 +82,7 @@
  *    "live": n, "down": n,                                     nodes, as the answering node sees it
  *    "versions": {"0.1.0": [name, …], …}}                      of those heard of
  *
+ * getendpoints partition|partition-hex TABLE KEY [KEYSPACE]   as the next one, and "table": text
  * getendpoints KIND NAME [KEYSPACE]   KIND: conversation | user; NAME: its name, or its id as text
  *   {"kind": text, "name": text, "id": "8-4-4-4-12 hex", "token": "n", "replicas": [node, …]}
  *
@@ -246,7 +247,8 @@ struct request;
     X(top, "top", "")                                                                              \
     X(console, "console", "")                                                                      \
     X(describecluster, "describecluster", "*")                                                     \
-    X(getendpoints, "getendpoints conversation|user NAME [KEYSPACE]", "*")                         \
+    X(getendpoints,                                                                                \
+      "getendpoints conversation|user NAME [KEYSPACE], or partition TABLE KEY [KEYSPACE]", "*")    \
     X(gossipinfo, "gossipinfo", "*")                                                               \
     X(directories, "directories", "*")                                                             \
     X(forgetdirectory, "forgetdirectory NODE", "")                                                 \

@@ -8,7 +8,7 @@
 
 #define SLOW_ROWS 50U
 
-static const char *const top_lists[] = {"conversations", "users"};
+static const char *const top_lists[] = {"conversations", "users", "tables", "partitions"};
 
 static double number_at(const json_t *object, const char *key)
 {

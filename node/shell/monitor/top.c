@@ -81,6 +81,7 @@ void top_add(struct top *top, const struct request *request, const struct messag
     const double bytes = weight * (double)request->ticket.bytes;
     struct subject subject = subject_of(message);
     top->requests += weight;
+    top_rows_add(&top->rows, top->names, message, weight, bytes);
     if (subject.user_name.size > 0) {
         subject.user = id_of_name_beside(&subject.conversation, ID_USER, subject.user_name);
         names_put(top->names, &subject.user, subject.user_name);
@@ -114,6 +115,8 @@ void top_tick(struct top *top, struct node *node)
     top->stride = 1 + (uint32_t)(top->requests / top->seconds / SAMPLES_PER_S);
     hot_keys_decay(&top->conversations, DECAY_PER_TICK);
     hot_keys_decay(&top->users, DECAY_PER_TICK);
+    hot_keys_decay(&top->rows.tables, DECAY_PER_TICK);
+    hot_keys_decay(&top->rows.partitions, DECAY_PER_TICK);
     conversations_rank(top, node);
 }
 
@@ -136,12 +139,22 @@ static json_t *rows_report(const struct top *top, const struct hot_keys *keys, d
     return rows;
 }
 
+static json_t *row_keys_report(const struct top *top, struct hot_keys *keys, struct node *node)
+{
+    hot_keys_sort(keys);
+    json_t *rows = rows_report(top, keys, seconds_at(top, node_now_ms(node)));
+    top_rows_keyspaces_add(node, rows);
+    return rows;
+}
+
 json_t *top_report(struct top *top, struct node *node)
 {
     const double seconds = seconds_at(top, node_now_ms(node));
     conversations_rank(top, node);
     hot_keys_sort(&top->users);
-    return json_pack("{s:f, s:o, s:o}", "per_s", top->requests / seconds, "conversations",
+    return json_pack("{s:f, s:o, s:o, s:o, s:o}", "per_s", top->requests / seconds, "conversations",
                      rows_report(top, &top->conversations, seconds), "users",
-                     rows_report(top, &top->users, seconds));
+                     rows_report(top, &top->users, seconds), "tables",
+                     row_keys_report(top, &top->rows.tables, node), "partitions",
+                     row_keys_report(top, &top->rows.partitions, node));
 }
