@@ -22,8 +22,8 @@ static const struct method *const chat_tables[] = {
     message_methods,      sync_methods, inbox_methods,
     conversation_methods, user_methods, profile_methods,
     link_methods,         file_methods, NULL};
-static const struct method *const backend_tables[] = {row_methods, record_methods, account_methods,
-                                                      report_methods, NULL};
+static const struct method *const backend_tables[] = {
+    row_methods, table_methods, record_methods, account_methods, report_methods, NULL};
 
 static bool is_under(const struct http_request *request, const char *prefix)
 {

@@ -2,10 +2,11 @@
 #include <sodium.h>
 
 #include "base/sort.h"
-#include "client/runtime/library.h"
+#include "client/calls/call_row.h"
 #include "proto/change.h"
 #include "proto/content.h"
 #include "proto/record.h"
+#include "proto/tables/table_name.h"
 
 _Static_assert(COLUMBA_RECORDS_MAX == RECORDS_MAX, "as documented");
 
@@ -174,12 +175,30 @@ static const char *conversation_name(struct columba_future *future,
     return NULL;
 }
 
-static void records_fill(struct columba_future *future, struct slice packed, struct slice imports,
-                         struct columba_record_page *page)
+/* NULL: the page has no name for it, or the future has failed. */
+static const struct columba_partition *partition_of_row(struct columba_future *future,
+                                                        struct slice names, const struct id *owner)
+{
+    for (struct reader reader = reader_of(names); reader_left(&reader) > 0;) {
+        const struct id id = reader_id(&reader);
+        const struct slice name = reader_sized(&reader);
+        if (id_equal(&id, owner)) {
+            struct columba_partition *partition = call_allocate(future, 1, sizeof(*partition));
+            return partition != NULL && row_partition_fill(future, owner, name, partition)
+                       ? partition
+                       : NULL;
+        }
+    }
+    return NULL;
+}
+
+static void records_fill(struct columba_future *future, struct slice packed,
+                         const struct message_records *response, struct columba_record_page *page)
 {
     struct columba_record *records = call_allocate(future, RECORDS_MAX, sizeof(*records));
     struct conversation_names names = {.count = 0};
     struct reader reader = reader_of(packed);
+    const struct slice imports = response->imports;
     struct reader import_times = reader_of(imports);
     struct record record;
     page->records = records;
@@ -189,6 +208,10 @@ static void records_fill(struct columba_future *future, struct slice packed, str
         if (!future->is_done && !record.is_context) {
             record_fill(future, &record, &records[page->count]);
             records[page->count].imported_at_ms = imported_at_ms;
+            if (record.type == RECORD_WIDE && !future->is_done) {
+                records[page->count].partition =
+                    partition_of_row(future, response->names, &record.owner);
+            }
             records[page->count++].conversation = name;
         }
     }
@@ -215,7 +238,7 @@ static void page_received(struct part *part, const struct message *answer)
                                     part->request.message.records_read.is_stream)};
     const void *packed = page.position == NULL ? NULL : call_copy(future, response->packed);
     if (packed != NULL) {
-        records_fill(future, slice_of(packed, response->packed.size), response->imports, &page);
+        records_fill(future, slice_of(packed, response->packed.size), response, &page);
     }
     if (!future->is_done) {
         future->result_kind = RESULT_RECORDS;
@@ -238,7 +261,8 @@ static struct columba_future *page_request(struct columba_client *client,
                              .consistency = future->consistency,
                              .is_stream = is_stream,
                              .part = read.part,
-                             .parts = read.parts}};
+                             .parts = read.parts,
+                             .with_names = true}};
         if (read.position == NULL ||
             position_decode(future, read.position, &message.records_read)) {
             future->first.request =
@@ -327,6 +351,40 @@ static bool record_append(struct columba_future *future, const struct columba_re
     return !packed->failed;
 }
 
+/* Whether the record brings a name that the one before it has not brought. */
+static bool has_new_name(const struct columba_record *records, size_t i)
+{
+    if (records[i].type != COLUMBA_RECORD_ROW || records[i].partition == NULL ||
+        records[i].partition->table == NULL) {
+        return false;
+    }
+    return i == 0 || records[i - 1].type != COLUMBA_RECORD_ROW ||
+           records[i - 1].partition == NULL ||
+           memcmp(&records[i - 1].owner, &records[i].owner, sizeof(records[i].owner)) != 0;
+}
+
+static bool name_append(struct columba_future *future, const struct columba_record *record,
+                        struct writer *names)
+{
+    const struct columba_partition *partition = record->partition;
+    const struct id owner = id_in(&record->owner);
+    uint8_t buffer[PARTITION_NAME_MAX_BYTES];
+    struct writer name = writer_of(buffer, sizeof(buffer));
+    writer_bytes(&name, slice_of(partition->table, strlen(partition->table) + 1));
+    writer_bytes(&name,
+                 slice_of(partition->key, partition->key == NULL ? 0 : partition->key_bytes));
+    if (name.failed || !partition_name_is_of(writer_done(&name), &owner)) {
+        future_refuse(future, ERR_INVALID,
+                      "a row's table and partition key do not match its partition's id");
+        return false;
+    }
+    writer_sized(names, writer_done(&name));
+    if (names->failed) {
+        future_refuse(future, ERR_TOO_LARGE, "the records exceed 768 KiB: merge fewer at a time");
+    }
+    return !names->failed;
+}
+
 static void merge_done(struct part *part, const struct message *answer)
 {
     if (call_part_ok(part)) {
@@ -354,10 +412,17 @@ static void merge_submit(struct columba_future *future, const struct columba_rec
             return;
         }
     }
+    struct writer names = writer_of(packed.at, (size_t)(packed.end - packed.at));
+    for (size_t i = 0; i < count; i++) {
+        if (has_new_name(records, i) && !name_append(future, &records[i], &names)) {
+            return;
+        }
+    }
     future->first.request = (struct client_request){
         .node = CLIENT_NODE_ANY,
-        .message = {.type = MESSAGE_RECORDS_MERGE,
-                    .records_merge = {writer_done(&packed), future->consistency}}};
+        .message = {
+            .type = MESSAGE_RECORDS_MERGE,
+            .records_merge = {writer_done(&packed), future->consistency, writer_done(&names)}}};
     call_submit(future, &future->first);
 }
 

@@ -8,14 +8,16 @@
 
 #include "base/hlc.h"
 #include "base/name.h"
-#include "client/runtime/library.h"
+#include "client/calls/call_row.h"
 #include "proto/sharing.h"
+#include "proto/tables/table_name.h"
 #include "proto/wide.h"
 #include "ring/consistency.h"
 
 _Static_assert((int)COLUMBA_RULE_SET + 1 == WIDE_ELEMENT, "a rule's kind is one more");
 _Static_assert((int)COLUMBA_ROW_ABSENT == WIDE_IS_ABSENT, "a presence is the same number");
 _Static_assert(COLUMBA_ROW_KEY_MAX_BYTES == WIDE_KEY_MAX_BYTES, "the header tells the limits");
+_Static_assert(COLUMBA_ROW_PARTITION_MAX_BYTES == WIDE_PARTITION_MAX_BYTES, "… of partitions,");
 _Static_assert(COLUMBA_ROW_COLUMN_NAME_MAX_BYTES == WIDE_NAME_MAX_BYTES, "… of names,");
 _Static_assert(COLUMBA_ROW_VALUE_MAX_BYTES == WIDE_VALUE_MAX_BYTES, "… values,");
 _Static_assert(COLUMBA_ROW_ELEMENT_MAX_BYTES == WIDE_ELEMENT_MAX_BYTES, "… elements");
@@ -56,7 +58,7 @@ static bool bytes_check(struct columba_future *future, const char *what, const v
 }
 
 /* [table's name][0][partition's key], hashed: a name has no zero byte. `out_name` is set
- * where the nodes ask for it. */
+ * where the nodes check or store it. */
 static bool partition_id(struct columba_future *future, const char *table, struct slice partition,
                          struct id *out_id, struct slice *out_name)
 {
@@ -71,9 +73,10 @@ static bool partition_id(struct columba_future *future, const char *table, struc
     writer_bytes(&both, name);
     writer_u8(&both, 0);
     writer_bytes(&both, partition);
+    const bool is_stored = !table_is_reserved(name);
     name = writer_done(&both);
     *out_id = sharing_id(ID_WIDE, name);
-    if (sharing_needs_name(out_id)) {
+    if (is_stored || sharing_needs_name(out_id)) {
         *out_name = slice_of(call_copy(future, name), name.size);
     }
     return !future->is_done;
@@ -223,18 +226,63 @@ static bool columns_take(struct columba_future *future, const struct columba_row
            columns_encode(future, columns, count, out_bytes);
 }
 
-static uint64_t stamp_make(const struct columba_future *future)
+uint64_t row_stamp_make(const struct columba_future *future)
 {
     return future->made_at_ms != 0 ? hlc_of_unix_ms(future->made_at_ms)
                                    : client_write_stamp(future->client->core);
 }
 
-static void write_timed(struct columba_future *future)
+void row_write_timed(struct columba_future *future)
 {
     struct message_wide_write *write = &((struct message *)future->state)->wide_write;
-    write->stamp = write->stamp != 0 ? write->stamp : stamp_make(future);
+    write->stamp = write->stamp != 0 ? write->stamp : row_stamp_make(future);
     future->stamp = write->stamp;
     row_submit(future);
+}
+
+bool row_key_check(struct columba_future *future, struct slice key)
+{
+    return bytes_check(future, "row key", key.data, key.size, COLUMBA_ROW_KEY_MAX_BYTES);
+}
+
+bool row_columns_encode(struct columba_future *future, const struct columba_row_column *columns,
+                        size_t count, bool are_removed, struct slice *out_bytes)
+{
+    return columns_take(future, columns, count, are_removed ? COLUMNS_REMOVED : COLUMNS_PUT,
+                        out_bytes);
+}
+
+struct message_wide_write *row_write_begin(struct columba_future *future, const char *table,
+                                           struct slice partition)
+{
+    struct message *message = arena_allocate_zero(&future->arena, sizeof(*message));
+    if (message == NULL) {
+        future_refuse(future, ERR_NO_MEMORY, "%s", error_text(ERR_NO_MEMORY));
+        return NULL;
+    }
+    message->type = MESSAGE_WIDE_WRITE;
+    future->state = message;
+    struct message_wide_write *request = &message->wide_write;
+    request->consistency = future->consistency;
+    return partition_id(future, table, partition, &request->partition, &request->name) ? request
+                                                                                       : NULL;
+}
+
+bool row_partition_fill(struct columba_future *future, const struct id *id, struct slice name,
+                        struct columba_partition *out_partition)
+{
+    struct partition_name split;
+    *out_partition = (struct columba_partition){.id = id_out(id)};
+    if (!partition_name_split(name, &split)) {
+        return true;
+    }
+    const char *copy = call_copy(future, name);
+    if (copy != NULL) {
+        out_partition->table = copy;
+        out_partition->key = copy + split.table.size + 1;
+        out_partition->key_bytes = split.key.size;
+    }
+    return copy != NULL;
 }
 
 /* Into future->state. False: refused. */
@@ -250,17 +298,9 @@ static bool write_take(struct columba_future *future, const struct columba_row_w
         !length_check(future, "columns", own.columns, own.column_count, ALLOWS_EMPTY(given, own))) {
         return false;
     }
-    struct message *message = arena_allocate_zero(&future->arena, sizeof(*message));
-    if (message == NULL) {
-        future_refuse(future, ERR_NO_MEMORY, "%s", error_text(ERR_NO_MEMORY));
-        return false;
-    }
-    message->type = MESSAGE_WIDE_WRITE;
-    future->state = message;
-    struct message_wide_write *request = &message->wide_write;
-    if (!partition_id(future, write->table, slice_of(write->partition, write->partition_bytes),
-                      &request->partition, &request->name) ||
-        !bytes_check(future, "row key", write->row, write->row_bytes, COLUMBA_ROW_KEY_MAX_BYTES) ||
+    struct message_wide_write *request =
+        row_write_begin(future, write->table, slice_of(write->partition, write->partition_bytes));
+    if (request == NULL || !row_key_check(future, slice_of(write->row, write->row_bytes)) ||
         !columns_take(future, write->columns, write->column_count,
                       is_removal ? COLUMNS_REMOVED : COLUMNS_PUT, &request->columns)) {
         return false;
@@ -285,7 +325,6 @@ static bool write_take(struct columba_future *future, const struct columba_row_w
     request->key =
         slice_of(call_copy(future, slice_of(write->row, write->row_bytes)), write->row_bytes);
     request->stamp = write->stamp;
-    request->consistency = future->consistency;
     return request->key.data != NULL;
 }
 
@@ -295,7 +334,7 @@ static struct columba_future *row_write(struct columba_client *client,
 {
     struct columba_future *future = call_begin(client, call, call_done_plain);
     if (call_is_begun(future) && write_take(future, write, is_removal)) {
-        call_when_timed(future, write_timed);
+        call_when_timed(future, row_write_timed);
     }
     return call_end(future);
 }
@@ -475,7 +514,7 @@ static struct message *read_begin(struct columba_future *future, const char *tab
 static void clear_timed(struct columba_future *future)
 {
     struct message_wide_clear *clear = &((struct message *)future->state)->wide_clear;
-    clear->stamp = stamp_make(future);
+    clear->stamp = row_stamp_make(future);
     future->stamp = clear->stamp;
     row_submit(future);
 }
@@ -606,7 +645,8 @@ static bool condition_take(struct columba_future *future,
                                                 .key = write.key,
                                                 .columns = write.columns,
                                                 .removal = write.removal,
-                                                .presence = condition->presence}};
+                                                .presence = condition->presence,
+                                                .name = write.name}};
     return columns_take(future, condition->has, condition->has_count, COLUMNS_HAD,
                         &message->wide_change.has) &&
            columns_take(future, condition->lacks, condition->lacks_count, COLUMNS_LACKED,

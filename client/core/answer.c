@@ -7,6 +7,7 @@
 #include "base/utf8.h"
 #include "proto/record.h"
 #include "proto/request.h"
+#include "proto/tables/table_name.h"
 #include "proto/wide.h"
 
 static const char *const too_many = "more rows than were requested";
@@ -342,6 +343,47 @@ static bool record_is_valid(const struct record *record, uint64_t types)
            (name.size == 0 || name_problem(name) == NULL);
 }
 
+static bool partition_names_are_valid(struct slice names)
+{
+    struct partition_name name;
+    for (struct reader reader = reader_of(names); reader_left(&reader) > 0;) {
+        (void)reader_id(&reader);
+        if (!partition_name_split(reader_sized(&reader), &name)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static const char *partitions_problem(const struct message *question,
+                                      const struct message_partitions *answer)
+{
+    const struct message_table_clear *clear = &question->table_clear;
+    const struct message_partitions_read asked =
+        question->type == MESSAGE_PARTITIONS_READ
+            ? question->partitions_read
+            : (struct message_partitions_read){.position = clear->position, .after = clear->after};
+    struct reader reader = reader_of(answer->packed);
+    struct partition_entry entry;
+    uint32_t count = 0;
+    while (partition_entry_next(&reader, &entry)) {
+        reader.failed = (entry.name.size == 0) != (asked.selection == PARTITIONS_UNNAMED);
+        count++;
+    }
+    if (reader.failed) {
+        return "an invalid partition";
+    }
+    if (count > limit_or(asked.limit, PARTITIONS_MAX)) {
+        return too_many;
+    }
+    const bool advances = !slice_equal(answer->position, asked.position) ||
+                          slice_compare(answer->after, asked.after) > 0;
+    const bool fits = answer->position.size > 0 &&
+                      answer->position.size <= RECORD_SCAN_POSITION_MAX_BYTES &&
+                      answer->after.size <= WIDE_KEY_MAX_BYTES;
+    return answer->more && !(advances && fits) ? no_way : NULL;
+}
+
 static const char *records_problem(const struct message_records_read *question,
                                    const struct message_records *answer)
 {
@@ -352,7 +394,7 @@ static const char *records_problem(const struct message_records_read *question,
         reader.failed = !record_is_valid(&record, question->types);
         count += !record.is_context;
     }
-    if (reader.failed) {
+    if (reader.failed || !partition_names_are_valid(answer->names)) {
         return "an invalid record";
     }
     if (count > RECORDS_MAX || count > limit_or(question->limit, RECORDS_MAX)) {
@@ -383,6 +425,8 @@ const char *answer_problem(const struct message *question, const struct message 
         return contacts_problem(&question->contacts_read, &answer->contacts);
     case MESSAGE_RECORDS:
         return records_problem(&question->records_read, &answer->records);
+    case MESSAGE_PARTITIONS:
+        return partitions_problem(question, &answer->partitions);
     case MESSAGE_PROFILE:
         return profile_problem(&answer->profile);
     case MESSAGE_BANS:

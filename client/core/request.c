@@ -270,7 +270,10 @@ void request_route(struct client *client, struct client_request *request)
                FORMAT_OF_PROTOCOL(connection->protocol_max) < request_format(&request->message)) {
         struct text reason = error_set(request, ERR_NOT_SUPPORTED);
         text_add(&reason, "this needs nodes of version ");
-        text_add(&reason, request_format(&request->message) == PROFILES_SINCE ? "0.3.0" : "0.5.0");
+        const uint16_t format = request_format(&request->message);
+        text_add(&reason, format == PROFILES_SINCE ? "0.3.0"
+                          : format == TABLES_SINCE ? "0.6.0"
+                                                   : "0.5.0");
         text_add(&reason, ": upgrade the cluster and finalize");
         request_finish(client, request);
     } else if (connection != NULL) {

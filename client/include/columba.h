@@ -1150,6 +1150,7 @@ COLUMBA_API const char *columba_future_json(const struct columba_future *future)
 #include "columba_records.h"
 #include "columba_row.h"
 #include "columba_session.h"
+#include "columba_table.h"
 
 /* Last, because it renames what the others declare. */
 #include "columba_compat.h"

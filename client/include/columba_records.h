@@ -44,6 +44,15 @@ struct columba_field {
     uint64_t expires_at_ms; /* 0: never */
 };
 
+struct columba_partition; /* columba_table.h */
+
+/* C99 has no anonymous unions. */
+#if defined(__GNUC__)
+#define COLUMBA_ANONYMOUS __extension__
+#else
+#define COLUMBA_ANONYMOUS
+#endif
+
 /* The whole current state of one thing, which `type`, `owner` and `key` identify. */
 struct columba_record {
     enum columba_record_type type;
@@ -57,8 +66,14 @@ struct columba_record {
     const struct columba_message *message; /* NULL: another type, or expired */
     /* Of columba_changes: when an import wrote the record, if that is among its changes; else 0. */
     uint64_t imported_at_ms;
-    uint64_t reserved[1]; /* zero */
+    COLUMBA_ANONYMOUS union {
+        uint64_t reserved[1]; /* zero, but for `partition` */
+        /* Of a row: its table and partition key; NULL: unknown. columba_merge stores them. */
+        const struct columba_partition *partition;
+    };
 };
+
+#undef COLUMBA_ANONYMOUS
 
 struct columba_records_read {
     size_t size;          /* 0, or sizeof */

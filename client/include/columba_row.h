@@ -105,6 +105,44 @@ COLUMBA_API struct columba_future *columba_row_delete(struct columba_client *cli
                                                       const struct columba_row_write *write,
                                                       const struct columba_call *call);
 
+/* The rows of one batch, and the bytes of their keys and columns. */
+#define COLUMBA_ROW_BATCH_MAX_ROWS 100
+#define COLUMBA_ROW_BATCH_MAX_BYTES 262144
+
+enum columba_row_action {
+    COLUMBA_ROW_ACTION_PUT = 0,
+    COLUMBA_ROW_ACTION_REPLACE,        /* a put with `replaces` */
+    COLUMBA_ROW_ACTION_DELETE_COLUMNS, /* these three need at least one column */
+    COLUMBA_ROW_ACTION_DELETE,         /* the row, as columba_row_delete without columns */
+    COLUMBA_ROW_ACTION_DELETE_FOR_GOOD /* these two take no columns */
+};
+
+struct columba_row_change {
+    enum columba_row_action action;
+    const void *row;
+    size_t row_bytes;
+    const struct columba_row_column *columns;
+    size_t column_count;
+    uint64_t reserved[2]; /* zero */
+};
+
+struct columba_row_changes {
+    size_t size; /* 0, or sizeof */
+    const char *table;
+    const void *partition;
+    size_t partition_bytes;
+    const struct columba_row_change *changes; /* in any order, each row once */
+    size_t change_count;
+    uint64_t stamp; /* of all of them, as in columba_row_write */
+};
+
+/* Puts and deletes several rows of one partition atomically: each replica stores all changes or
+ * none. It may be repeated with its stamp, like columba_row_put. It needs a service identity
+ * (FORBIDDEN) and cluster format 23 (NOT_SUPPORTED). TOO_LARGE, INVALID, UNAVAILABLE, TIMEOUT. */
+COLUMBA_API struct columba_future *columba_row_batch(struct columba_client *client,
+                                                     const struct columba_row_changes *batch,
+                                                     const struct columba_call *call);
+
 enum columba_row_presence {
     COLUMBA_ROW_EITHER = 0,
     COLUMBA_ROW_PRESENT, /* it has a column */

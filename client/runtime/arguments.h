@@ -36,6 +36,7 @@
     X(columba_records_read, limit)                                                                 \
     X(columba_report_new, text)                                                                    \
     X(columba_reports_read, limit)                                                                 \
+    X(columba_row_changes, stamp)                                                                  \
     X(columba_row_condition, lacks_count)                                                          \
     X(columba_row_range, column_count)                                                             \
     X(columba_row_read, is_serial)                                                                 \

@@ -343,6 +343,22 @@ const struct columba_name_page *columba_future_names(const struct columba_future
     return has_result(future, RESULT_NAMES) ? &future->result.names : NULL;
 }
 
+const struct columba_table_page *columba_future_tables(const struct columba_future *future)
+{
+    return has_result(future, RESULT_TABLES) ? &future->result.tables : NULL;
+}
+
+const struct columba_partition_page *columba_future_partitions(const struct columba_future *future)
+{
+    return has_result(future, RESULT_PARTITIONS) ? &future->result.partitions : NULL;
+}
+
+const struct columba_table_summary *columba_future_table_summary(
+    const struct columba_future *future)
+{
+    return has_result(future, RESULT_TABLE_SUMMARY) ? &future->result.table_summary : NULL;
+}
+
 const struct columba_cas_value *columba_future_cas(const struct columba_future *future)
 {
     return has_result(future, RESULT_CAS) ? &future->result.cas : NULL;

@@ -113,6 +113,9 @@ enum result_kind {
     RESULT_RECORDS,
     RESULT_NAMES,
     RESULT_ROWS,
+    RESULT_TABLES,
+    RESULT_PARTITIONS,
+    RESULT_TABLE_SUMMARY,
     RESULT_PERSON,
     RESULT_GROUP,
     RESULT_FILE,
@@ -182,6 +185,9 @@ struct columba_future {
         struct columba_record_page records;
         struct columba_name_page names;
         struct columba_row_page rows;
+        struct columba_table_page tables;
+        struct columba_partition_page partitions;
+        struct columba_table_summary table_summary;
         struct columba_secure_user person;
         struct columba_secure_group group;
         struct columba_secure_file file;

@@ -3,8 +3,7 @@
 #include "gateway/backend/methods.h"
 #include "gateway/codec/codec.h"
 
-/* Each key or value is a oneof of a string and bytes. `selected` is its case. Unset: no data. */
-static struct slice either_read(const ProtobufCMessage *message, unsigned selected)
+struct slice either_read(const ProtobufCMessage *message, unsigned selected)
 {
     if (selected == 0) {
         return slice_of(NULL, 0);
@@ -20,9 +19,8 @@ static struct slice either_read(const ProtobufCMessage *message, unsigned select
     return bytes->len == 0 ? slice_of_text("") : slice_of(bytes->data, bytes->len);
 }
 
-/* Sets the string field of this name or, for other bytes, the field that follows it. */
-static void either_write(struct call *call, ProtobufCMessage *message, const char *name,
-                         struct slice bytes)
+void either_write(struct call *call, ProtobufCMessage *message, const char *name,
+                  struct slice bytes)
 {
     const ProtobufCFieldDescriptor *field =
         protobuf_c_message_descriptor_get_field_by_name(message->descriptor, name);
@@ -185,6 +183,45 @@ static void delete_fill(struct call *call, void *output)
     response->stamp = (int64_t)columba_future_stamp(call->future);
 }
 
+static struct columba_future *batch_start(struct call *call, const void *input)
+{
+    const Columba__V1__WriteRowsRequest *request = input;
+    const struct slice partition = either_read(input, request->partition_key_case);
+    struct columba_row_change *changes = arena_allocate_array(
+        &call->gateway->request_arena, request->n_changes + 1, sizeof(*changes));
+    if (changes == NULL) {
+        status_no_memory(&call->status);
+        return NULL;
+    }
+    for (size_t i = 0; i < request->n_changes; i++) {
+        const Columba__V1__RowChange *given = request->changes[i];
+        const struct slice row = either_read(&given->base, given->row_key_case);
+        changes[i] = (struct columba_row_change){
+            .action = (enum columba_row_action)given->action,
+            .row = row.data,
+            .row_bytes = row.size,
+            .columns =
+                given->n_columns == 0 ? NULL : columns_read(call, given->columns, given->n_columns),
+            .column_count = given->n_columns};
+    }
+    const struct columba_row_changes batch = {.table = request->table,
+                                              .partition = partition.data,
+                                              .partition_bytes = partition.size,
+                                              .changes = changes,
+                                              .change_count = request->n_changes,
+                                              .stamp = (uint64_t)request->stamp};
+    input_require(call, request->stamp >= 0, "stamp: must not be negative");
+    return input_is_valid(call)
+               ? columba_row_batch(call->client, &batch, options_at(call, request->consistency))
+               : NULL;
+}
+
+static void batch_fill(struct call *call, void *output)
+{
+    Columba__V1__WriteRowsResponse *response = output;
+    response->stamp = (int64_t)columba_future_stamp(call->future);
+}
+
 static struct columba_row_range range_of(const char *table, struct slice partition,
                                          struct slice start, struct slice end)
 {
@@ -318,6 +355,7 @@ const struct method row_methods[] = {
      .fill = delete_fill,
      .done = write_done},
     {.name = "DeleteRows", .repeat = REPEAT_CALL_TIME, .start = delete_range_start},
+    {.name = "WriteRows", .repeat = REPEAT_CALL_TIME, .start = batch_start, .fill = batch_fill},
     {.name = "GetRow", .repeat = REPEAT_READ, .start = get_start, .fill = get_fill},
     {.name = "ScanRows", .repeat = REPEAT_READ, .start = scan_start, .fill = scan_fill},
     {.name = "GetValue", .repeat = REPEAT_READ, .start = value_start, .fill = value_fill},

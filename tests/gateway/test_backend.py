@@ -99,6 +99,26 @@ class Rows(Case):
         server.call("DeleteRows", **self.partition, start="b", end="d")
         self.assertEqual(keys(), "ade/w==")
 
+    def test_a_table_is_written_in_batches_listed_and_dropped(self) -> None:
+        def summary(method: str, **fields: object) -> dict:
+            page = {"next": ""}
+            while "next" in page:
+                page = server.call(method, table=table, cursor=page["next"], **fields)
+            return page["summary"]
+
+        table = unique("table")
+        changes = [{"row": key, "columns": [column("n", key)]} for key in "abc"]
+        server.call("WriteRows", table=table, partition="p", changes=changes)
+        changes[0] = {"row": "a", "action": "ROW_ACTION_DELETE"}
+        server.call("WriteRows", table=table, partition="p", changes=changes)
+        self.assertIn(table, paged("ListTables", "tables"))
+        partitions = paged("ListPartitions", "partitions", table=table)
+        self.assertEqual([each["partition"] for each in partitions], ["p"])
+        self.assert_has(summary("GetTableStats"), partitions="1", rows="2")
+        self.assert_error(server.ask("ClearTable", table=table), 400, "invalid_argument", "confirm")
+        self.assert_has(summary("ClearTable", confirm=table, drop=True), rows="2")
+        self.assertNotIn(table, paged("ListTables", "tables"))
+
     def test_bad_input_gets_a_reason(self) -> None:
         for fields, words in [({"columns": [{"nam": "a"}]}, "no field"), ({"row": ""}, "row key"),
                               ({"columns": [None]}, "object"), ({"stamp": -1}, "negative"),

@@ -35,7 +35,8 @@ server = User(None, did=None, scope="columba:backend", service=BACKEND)
 
 READS = """GetIdentity GetHistory GetFileLink ListFiles GetInbox GetReceipts GetConversation
     GetConversations ListMembers ListBans GetProfiles ListDevices GetPresence ListContacts GetRow
-    ScanRows GetValue ListConversations ListUsers ScanRecords ReadChanges GetErasure ListReports"""
+    ScanRows GetValue ListConversations ListUsers ScanRecords ReadChanges GetErasure ListReports
+    ListTables ListPartitions GetTableStats"""
 # Typing stores nothing, and Sync confirms only what its cursor names. An erasure has no call time,
 # and only the check of its connection protects it.
 WITHOUT_OPPOSITE = "SendTyping Sync Erase SubmitErasure"
@@ -291,6 +292,18 @@ class Scenarios:
 
     def DeleteRows(self) -> Scenario:
         return self.row_write(Call(server, "DeleteRows", table="repeats", partition=self.room))
+
+    def WriteRows(self) -> Scenario:
+        change = {"row": self.row["row"], "action": "ROW_ACTION_DELETE"}
+        place = {"table": "repeats", "partition": self.room}
+        return self.row_write(Call(server, "WriteRows", **place, changes=[change]))
+
+    def ClearTable(self) -> Scenario:
+        return self.row_write(Call(server, "ClearTable", table="repeats", confirm="repeats"))
+
+    def NamePartition(self) -> Scenario:
+        self.put("first")()
+        return self.row_write(Call(server, "NamePartition", table="repeats", partition=self.room))
 
     def CompareAndSet(self) -> Scenario:
         calls = (

@@ -31,6 +31,35 @@ def test_merge_rules_and_deletions(cluster: Cluster) -> None:
     assert client.get_row(*key) is None
 
 
+def test_batches_and_tables(cluster: Cluster) -> None:
+    client, table = cluster.client(), "managed"
+    client.write_rows(table, "p", [columba.Put(key, {"a": "1", "b": "2"}) for key in "xyz"])
+    client.write_rows(table, "p", [columba.Delete("x"), columba.Delete("y", ["a"]),
+                                   columba.Put("z", {"c": "3"}, replace=True)])
+    assert [row.values for row in client.scan_rows(table, "p")] == [{"b": b"2"}, {"c": b"3"}]
+    with pytest.raises(ValueError, match="columns is empty"):
+        client.write_rows(table, "p", [columba.Delete("y", [])])
+    client.name_partition(table, "p")
+    (partition,) = client.partitions(table)
+    assert (partition.table, partition.key) == (table, b"p")
+    assert partition in [record.partition for record in client.scan_records(types=["row"])]
+    assert client.table_stats(table).rows == 2
+    assert client.truncate_table(table).rows == 2
+    assert table in list(client.tables())
+    assert client.drop_table(table).exists
+    assert table not in list(client.tables())
+
+
+def test_a_large_table_is_estimated_and_dropped_in_steps(cluster: Cluster) -> None:
+    client, count = cluster.client(), 3000
+    for key in range(count):
+        client.put_row("large", str(key), "row", {"a": "1"})
+    stats = client.table_stats("large")
+    assert stats.is_estimate
+    assert abs(stats.rows - count) < count / 10
+    assert client.drop_table("large").rows == count
+
+
 def test_conditions(cluster: Cluster) -> None:
     client, key = cluster.client(), ("locks", "jobs", "night")
     assert not client.put_row_if(*key, {"owner": "0"}, exists=True)

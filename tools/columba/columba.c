@@ -74,6 +74,8 @@ static const struct tool_listing listings[] = {
     {"list", "conversations", "conversations"},
     {"list", "users", "users"},
     {"row", "scan", "rows"},
+    {"table", "list", "tables"},
+    {"table", "partitions", "partitions"},
     {.command = NULL},
 };
 

@@ -43,6 +43,8 @@ enum tool_exit seal_command(struct tool *tool, int argc, const char **argv);
 enum tool_exit token_command(struct tool *tool, int argc, const char **argv);
 enum tool_exit enrol_command(struct tool *tool, int argc, const char **argv);
 enum tool_exit row_command(struct tool *tool, int argc, const char **argv);
+enum tool_exit batch_command(struct tool *tool, int argc, const char **argv);
+enum tool_exit table_command(struct tool *tool, int argc, const char **argv);
 enum tool_exit cas_command(struct tool *tool, int argc, const char **argv);
 enum tool_exit import_command(struct tool *tool, int argc, const char **argv);
 enum tool_exit verify_command(struct tool *tool, int argc, const char **argv);

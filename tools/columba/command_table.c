@@ -383,6 +383,35 @@ const struct tool_command command_table[] = {
                     "columba row scan profiles ann",
     },
     {
+        .name = "batch",
+        .run = batch_command,
+        .summary = "write several rows of one partition atomically",
+        .usage = "TABLE PARTITION CHANGE [and CHANGE]...",
+        .text = "Applies all changes or none, to at most 100 rows. A CHANGE is 'put ROW "
+                "NAME=VALUE...', 'replace ROW NAME=VALUE...', 'unset ROW NAME...' or 'delete ROW'.",
+        .examples = "columba batch orders ann put paid-17 total=40 and delete open-17",
+    },
+    {
+        .name = "table",
+        .run = table_command,
+        .summary = "list, measure, truncate and drop application tables",
+        .usage = "list\n"
+                 "partitions TABLE|--unnamed [--limit N] [--cursor CURSOR]\n"
+                 "show TABLE|--unnamed\n"
+                 "name TABLE PARTITION...\n"
+                 "truncate|drop TABLE --yes",
+        .text =
+            "'list' prints the keyspace's tables, and 'partitions' the keys of a table's "
+            "partitions. 'show' prints a table's size and traffic. A key that is not plain text "
+            "is printed as 0x and hexadecimal digits, which you can pass back with --hex.\n"
+            "'truncate' deletes all rows, and 'drop' also removes the table from the list. "
+            "Both need all nodes.\n"
+            "A partition that only releases before 0.6.0 have written is unnamed, and belongs "
+            "to no table until its next write, or until you 'name' it.",
+        .examples = "columba table show profiles\n"
+                    "columba table drop profiles --yes",
+    },
+    {
         .name = "cas",
         .run = cas_command,
         .summary = "read or compare-and-set a single value",

@@ -53,6 +53,14 @@ static int fields_add(json_t *json, const struct columba_record *record)
     return json_object_set_new(json, "stamps", stamps) || failed;
 }
 
+static int partition_add(json_t *json, const struct columba_partition *partition)
+{
+    return json_object_set_new(json, "table", json_string(partition->table)) ||
+           json_object_set_new(
+               json, "partition",
+               value_to_json(FORM_BYTES, slice_of(partition->key, partition->key_bytes)));
+}
+
 json_t *record_to_json(const struct columba_record *record)
 {
     const struct record_type *type = record_type_find(record->type);
@@ -60,7 +68,7 @@ json_t *record_to_json(const struct columba_record *record)
     json_t *json = json_pack("{s:s, s:s*, s:o}", "record", type->name, "conversation",
                              record->conversation, type->owner_name,
                              value_to_json(FORM_ID, slice_of(record->owner.bytes, ID_BYTES)));
-    if (json == NULL ||
+    if (json == NULL || (record->partition != NULL && partition_add(json, record->partition)) ||
         (type->key != FORM_NONE &&
          json_object_set_new(json, type->key_name,
                              value_to_json(type->key, slice_of(record->key, record->key_bytes)))) ||
@@ -149,6 +157,10 @@ static bool member_read(struct record_reading *reading, const struct record_type
                         const char *name, const json_t *json)
 {
     const struct record_column *column = record_column_named(type->number, name);
+    if (type->number == RECORD_WIDE &&
+        (strcmp(name, "table") == 0 || strcmp(name, "partition") == 0)) {
+        return true;
+    }
     if (column == NULL) {
         const char *const others[] = {"record", "conversation",   "expires_at_ms",
                                       "stamps", type->owner_name, type->key_name,
@@ -195,6 +207,30 @@ static const char *fields_read(json_t *json, const struct record_type *type, str
     return NULL;
 }
 
+static const char *partition_read(const json_t *json, struct arena *arena,
+                                  struct columba_record *record)
+{
+    const json_t *table = json_object_get(json, "table");
+    const json_t *key = json_object_get(json, "partition");
+    if (record->type != COLUMBA_RECORD_ROW || (table == NULL && key == NULL)) {
+        return NULL;
+    }
+    struct slice bytes;
+    struct columba_partition *partition = arena_allocate_zero(arena, sizeof(*partition));
+    char *name = arena_allocate_zero(arena, json_string_length(table) + 1);
+    if (partition == NULL || name == NULL || !json_is_string(table)) {
+        return "table";
+    }
+    if (!value_from_json(FORM_BYTES, key, arena, &bytes)) {
+        return "partition";
+    }
+    partition->table = memcpy(name, json_string_value(table), json_string_length(table));
+    partition->key = bytes.data;
+    partition->key_bytes = bytes.size;
+    record->partition = partition;
+    return NULL;
+}
+
 const char *record_from_json(json_t *json, struct arena *arena, struct columba_record *out_record)
 {
     const struct record_type *type =
@@ -215,5 +251,6 @@ const char *record_from_json(json_t *json, struct arena *arena, struct columba_r
     *out_record = (struct columba_record){
         .type = (enum columba_record_type)type->number, .key = key.data, .key_bytes = key.size};
     memcpy(out_record->owner.bytes, owner.data, ID_BYTES);
-    return fields_read(json, type, arena, out_record);
+    const char *problem = partition_read(json, arena, out_record);
+    return problem != NULL ? problem : fields_read(json, type, arena, out_record);
 }

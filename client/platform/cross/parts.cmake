@@ -14,14 +14,14 @@ set(host_windows ${native} platform/windows)
 set(host_macos ${native} platform/posix platform/apple)
 set(host_phones ${gateway_only} platform/hosted platform/unicode platform/posix platform/apple
     platform/linux)
-set(client_folders core runtime calls calls/login files ${host_${SYSTEM}} bridge
+set(client_folders core runtime calls calls/login calls/tables files ${host_${SYSTEM}} bridge
     secure secure/attachments secure/device_lists secure/groups secure/messages secure/recovery
     secure/reports
     store store/archive store/chat store/database store/lists store/queue)
 list(TRANSFORM client_folders PREPEND client/)
 set(mls_folders base base/clocks
     client/mls client/mls/crypto client/mls/group client/mls/tree client/mls/wire)
-set(protocol_folders trust trust/noise proto ring)
+set(protocol_folders trust trust/noise proto proto/tables ring)
 
 # columba_files(OUT FOLDER…): the library's C files in these folders.
 function(columba_files out)

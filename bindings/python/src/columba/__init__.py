@@ -29,13 +29,14 @@ from ._native import Error
 from ._profiles import Profile
 from ._records import Changes, Field, Record
 from ._reports import Report, ReportVersion
-from ._rows import Column, Outcome, Row, StoredColumn, Value
+from ._rows import Column, Delete, Outcome, Put, Row, StoredColumn, Value
+from ._tables import Partition, TableSummary
 
 __version__ = _native.to_str(_native.lib.columba_version())
 __all__ = [
     "AsyncClient", "AsyncDevice", "Bucket", "Changes", "Client", "Column", "Conversation", "Device",
     "Error", "Event", "Field", "File", "InboxEntry", "Member", "Membership", "Message",
     "MessageType", "Notice", "Outcome", "Person", "Presence", "Profile", "Record", "Row", "Status",
-    "Report", "ReportVersion", "StoredFile",
+    "Report", "ReportVersion", "StoredFile", "Delete", "Partition", "Put", "TableSummary",
     "StoredColumn", "StoredMessage", "Story", "Value", "View", "direct", "user_id",
 ]

@@ -39,6 +39,7 @@ from ._profiles import Profiles
 from ._records import Records
 from ._reports import Reports
 from ._rows import Rows
+from ._tables import Tables
 
 PAGE_ROWS = 200
 
@@ -47,7 +48,7 @@ def copy_identity(future: CData) -> str:
     return to_str(lib.columba_future_identity(future))
 
 
-class BaseClient(Events, Files, Profiles, Rows, Records, Erasure, Reports):
+class BaseClient(Events, Files, Profiles, Rows, Tables, Records, Erasure, Reports):
     def __init__(
         self,
         user: str | None = None,

@@ -10,12 +10,13 @@ from ._driver import log
 from ._interface import operation, stream
 from ._models import Message, enum_name, items, to_message
 from ._native import CData, Error, c_enum, ffi, lib, struct, to_bytes, to_str, to_uuid
+from ._tables import Partition, to_partition
 
 POLL_S = 0.2  # each poll asks every node
 
 TEXTS = {"name", "title", "deleted_sender", "display_name", "avatar", "banned_name"}
 IDS = {"delivered_up_to", "read_up_to", "uncounted_up_to", "cleared_up_to", "pinned_by", "last"}
-NUMBERS = {"membership_version", "epoch", "retention_s", "channel_since", "flags"}
+NUMBERS = {"membership_version", "epoch", "retention_s", "channel_since", "flags", "truncated"}
 CHOICES = {
     "kind": ["", "direct", "group", "broadcast"],
     "history": ["", "start", "joining"],
@@ -43,7 +44,8 @@ class Field:
 class Record:
     """The whole current state of one thing, which `type`, `owner` and `key` identify.
 
-    `message` is None for other types, and once the message has expired.
+    `message` is None for other types, and once the message has expired. `partition` names a row's
+    table and partition, unless that is unnamed.
     """
 
     type: str
@@ -52,6 +54,7 @@ class Record:
     conversation: str | None
     message: Message | None
     fields: list[Field]
+    partition: Partition | None = None
 
     @property
     def values(self) -> dict[str, Any]:
@@ -102,7 +105,7 @@ def to_record(c: CData) -> Record:
                     f.stamp, f.expires_at_ms) for f in items(c.fields, c.field_count)]
     return Record(enum_name("record_type", c.type), to_uuid(c.owner), to_bytes(c.key, c.key_bytes),
                   conversation or None, to_message(c.message, conversation) if c.message else None,
-                  fields)
+                  fields, to_partition(c.partition) if c.partition else None)
 
 
 def copy_page(future: CData) -> Changes:

@@ -71,6 +71,24 @@ Columns: TypeAlias = Mapping[str, Data] | Iterable[Column]
 Selection: TypeAlias = Iterable[str | Column]
 
 
+@dataclass(frozen=True)
+class Put:
+    """A change for write_rows, with the arguments of put_row."""
+
+    row: Data
+    columns: Columns
+    replace: bool = field(default=False, kw_only=True)
+
+
+@dataclass(frozen=True)
+class Delete:
+    """A change for write_rows, with the arguments of delete_row."""
+
+    row: Data
+    columns: Selection | None = None
+    permanently: bool = field(default=False, kw_only=True)
+
+
 def listed(columns: Iterable[T]) -> list[T]:
     if isinstance(columns, str | bytes):
         raise TypeError(f"expected a list of columns, such as [{columns!r}]")
@@ -107,6 +125,22 @@ def to_delete(columns: Selection | None) -> list[Column]:
     if columns is not None and not chosen:
         raise ValueError("columns is empty: omit it to delete the whole row")
     return chosen
+
+
+def c_change(change: Put | Delete) -> CData:
+    columns: Columns
+    if isinstance(change, Put):
+        action, columns = "replace" if change.replace else "put", change.columns
+    elif isinstance(change, Delete):
+        columns = to_delete(change.columns)
+        action = ("delete_for_good" if change.permanently
+                  else "delete_columns" if columns else "delete")
+    else:
+        raise TypeError(f"expected a columba.Put or columba.Delete, not {type(change).__name__}")
+    array, count = c_columns(columns)
+    return struct("row_change", action=c_enum("ROW_ACTION", action),
+                  row=c_bytes(change.row, "a row key"), columns=array if count else None,
+                  column_count=count)
 
 
 def c_condition(exists: bool | None, has: Columns, lacks: Selection) -> CData:
@@ -173,6 +207,16 @@ class Rows(Connection):
         write = c_write(table, partition, row, to_delete(columns), for_good=permanently,
                         stamp=stamp)
         return int(await self._fetch(lib.columba_future_stamp, lib.columba_row_delete, write))
+
+    @operation
+    async def write_rows(self, table: str, partition: Data, changes: Iterable[Put | Delete], *,
+                         stamp: int | None = None) -> int:
+        """Changes up to 100 rows of one partition atomically, and returns the write timestamp."""
+        owners = [c_change(each) for each in changes]
+        array = ffi.new("struct columba_row_change[]", [each[0] for each in owners])
+        batch = struct("row_changes", table=table, partition=c_bytes(partition, "a partition key"),
+                       changes=ffi.gc(array, owners.append), change_count=len(owners), stamp=stamp)
+        return int(await self._fetch(lib.columba_future_stamp, lib.columba_row_batch, batch))
 
     @operation
     async def put_row_if(self, table: str, partition: Data, row: Data, columns: Columns, *,
