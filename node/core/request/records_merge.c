@@ -19,6 +19,7 @@
 #include "node/store/row/message_end.h"
 #include "node/store/row/truncation.h"
 #include "proto/change.h"
+#include "node/store/row/purge.h"
 #include "proto/encryption.h"
 #include "proto/sharing.h"
 #include "proto/tables/table_name.h"
@@ -347,8 +348,8 @@ static enum columba_error record_add(struct core *core, struct op *op, const str
         *problem = "a record needs cluster format 22: run `columbactl upgrade finalize`";
         return ERR_NOT_SUPPORTED;
     }
-    if (core->format < TABLES_SINCE && record->type == TABLE_WIDE &&
-        truncation_generation(row) != 0) {
+    if (core->format < PURGE_SINCE && record->type == TABLE_WIDE &&
+        (purge_marks_of(row).fence != 0 || truncation_generation(row) != 0)) {
         *problem = "a record needs cluster format 23: run `columbactl upgrade finalize`";
         return ERR_NOT_SUPPORTED;
     }

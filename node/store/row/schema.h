@@ -182,7 +182,10 @@
     X(WIDE, FIRST, 4, FIRST, 0, WIDE_VALUE_MAX_BYTES, NAME)                                        \
     X(WIDE, GREATEST, 5, MAX, 0, WIDE_VALUE_MAX_BYTES, NAME)                                       \
     X(WIDE, ELEMENT, 6, LWW, 1, 1, ELEMENT) /* of a set: is it in there? wide_mark */              \
-    X(WIDE, TRUNCATED, 7, MAX, 8, 8, NONE)  /* a write timestamp: truncation.h */
+    X(WIDE, TRUNCATED, 7, MAX, 8, 8, NONE)  /* a write timestamp: truncation.h */                  \
+    /* These two stay the last columns (purge.h). */                                               \
+    X(WIDE, FENCE, 8, LWW, 0, 0, NONE)                                                             \
+    X(WIDE, HORIZON, 9, LWW, 0, 0, NONE)
 
 /* Before the value of LAST and ELEMENT. Of one stamp the removal wins. */
 enum wide_mark { WIDE_IS_SET = 0, WIDE_IS_REMOVED = 1 };
