@@ -67,8 +67,8 @@ void top_rows_add(struct top_rows *top, struct names *names, const struct messag
         partition_name_split(subject.name, &name)) {
         const struct id table = id_of_name_beside(&subject.partition, ID_WIDE, name.table);
         hot_keys_add(&top->tables, &table, weight, bytes);
-        names_put(names, &table, name.table);
         partition_name_put(names, &subject.partition, &name);
+        names_put(names, &table, name.table);
     }
 }
 

@@ -281,7 +281,7 @@ static void values_and_rows_ask(bool is_shared)
 #define TABLE .table = NAME, .partition = T("p\0pp!"), .partition_bytes = 4
 #define ROW TABLE, .row = T("r\0w!"), .row_bytes = 3
 #define RANGE TABLE, .from = T("b!"), .from_bytes = 1, .to = T("xx!"), .to_bytes = 2
-#define PLACE .partition = sharing_id(ID_WIDE, whole), .name = is_shared ? whole : S("")
+#define PLACE .partition = sharing_id(ID_WIDE, whole), .name = whole
 #define VALUE .id = sharing_id(ID_REGISTER, name), .name = is_shared ? name : S("")
     const struct slice name = is_shared ? S("mls t") : S("t"),
                        whole = is_shared ? S("mls t\0p\0pp") : S("t\0p\0pp");
@@ -321,11 +321,12 @@ static void values_and_rows_ask(bool is_shared)
                   .from = S("b"), .to = S("xx"), .stamp = columba_future_stamp(future));
     ASKS(CALL(row_put_if, GIVEN(row_write, ROW, given, 3),
               GIVEN(row_condition, 0, COLUMBA_ROW_PRESENT, given + 1, 1, given, 3, false)),
-         WIDE_CHANGE, wide_change, sharing_id(ID_WIDE, whole), S("r\0w"), PUT,
+         WIDE_CHANGE, wide_change, sharing_id(ID_WIDE, whole), S("r\0w"), PUT, .name = whole,
          .presence = WIDE_IS_PRESENT, .has = COLUMNS({CITY, .value = S("L\0ma")}),
          .lacks = COLUMNS({CITY}, {TOP}, {TAGS}));
     ASKS(CALL(row_delete_if, GIVEN(row_write, ROW), GIVEN(row_condition, 0)), WIDE_CHANGE,
-         wide_change, sharing_id(ID_WIDE, whole), S("r\0w"), .removal = WIDE_REMOVES_ROW);
+         wide_change, sharing_id(ID_WIDE, whole), S("r\0w"), .name = whole,
+         .removal = WIDE_REMOVES_ROW);
 }
 
 static void open_ranges_and_whole_rows_ask(void)
@@ -349,9 +350,10 @@ static void open_ranges_and_whole_rows_ask(void)
     ASKS(CALL(row_put_if, GIVEN(row_write, ROW, &first, 1, .replaces = true),
               GIVEN(row_condition, .presence = COLUMBA_ROW_ABSENT, &first, 1)),
          WIDE_CHANGE, wide_change, sharing_id(ID_WIDE, whole), S("r\0w"), COLUMNS({SINCE}),
-         .removal = WIDE_REMOVES_ROW, .presence = WIDE_IS_ABSENT, .has = COLUMNS({SINCE}));
+         .name = whole, .removal = WIDE_REMOVES_ROW, .presence = WIDE_IS_ABSENT,
+         .has = COLUMNS({SINCE}));
     ASKS(CALL(row_delete_if, GIVEN(row_write, ROW, .for_good = true), GIVEN(row_condition, 0)),
-         WIDE_CHANGE, wide_change, sharing_id(ID_WIDE, whole), S("r\0w"),
+         WIDE_CHANGE, wide_change, sharing_id(ID_WIDE, whole), S("r\0w"), .name = whole,
          .removal = WIDE_REMOVES_FOR_GOOD);
 }
 
