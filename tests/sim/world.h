@@ -98,6 +98,7 @@ struct upgrades;
     X(SEVERAL, "several", false, "with ring: several at once in each seed")                        \
     X(SLOW_RELOAD, "slow-reload", false, "pending events take seconds to reload")                  \
     X(SETS, "sets", false, "a set fills its row with removed elements, which are purged")          \
+    X(TABLES, "tables", false, "batches of rows race with truncations and drops")                  \
     X(COPIES, "copies", true,                                                                      \
       "clients' requests arrive again, through any node and up to a minute later")                 \
     X(TURNCOAT, "turncoat", true, "a user makes opposite calls, and an answer follows its question")
@@ -225,6 +226,7 @@ struct world {
     struct register_players *registers[WORLD_KEYSPACES];
     struct wide_players *wide[WORLD_KEYSPACES];
     struct sets *sets;
+    struct table_players *tables; /* NULL: not in this seed */
     struct model *model;
     struct nemesis *nemesis;
     struct upgrades *upgrades; /* NULL: all hosts run one release */
