@@ -110,6 +110,8 @@ static void row_submit(struct columba_future *future)
 
 /* ---- writing ---- */
 
+#define RESTAMPS_MAX 4U
+
 /* False: refused. */
 static bool column_check(struct columba_future *future, const struct columba_row_column *column,
                          bool is_removed)
@@ -235,8 +237,26 @@ uint64_t row_stamp_make(const struct columba_future *future)
 void row_write_timed(struct columba_future *future)
 {
     struct message_wide_write *write = &((struct message *)future->state)->wide_write;
+    future->restamps = write->stamp == 0 && future->made_at_ms == 0 ? RESTAMPS_MAX : 0;
     write->stamp = write->stamp != 0 ? write->stamp : row_stamp_make(future);
     future->stamp = write->stamp;
+    row_submit(future);
+}
+
+/* Other clients' writes have moved the row's purge fence past it. With a new timestamp, a write
+ * must neither be applied twice nor overtake a later one of this client. */
+void row_write_done(struct part *part, const struct message *answer)
+{
+    struct columba_future *future = part->future;
+    const struct client_error *error = &part->request.error;
+    if (error->code != ERR_TOO_LATE || error->outcome_unknown || future->restamps == 0 ||
+        !client_write_stamp_is_last(future->client->core, future->stamp)) {
+        call_done_plain(part, answer);
+        return;
+    }
+    future->restamps--;
+    future->stamp = row_stamp_make(future);
+    ((struct message *)future->state)->wide_write.stamp = future->stamp;
     row_submit(future);
 }
 
@@ -332,7 +352,7 @@ static struct columba_future *row_write(struct columba_client *client,
                                         const struct columba_row_write *write, bool is_removal,
                                         const struct columba_call *call)
 {
-    struct columba_future *future = call_begin(client, call, call_done_plain);
+    struct columba_future *future = call_begin(client, call, row_write_done);
     if (call_is_begun(future) && write_take(future, write, is_removal)) {
         call_when_timed(future, row_write_timed);
     }

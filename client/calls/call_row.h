@@ -9,6 +9,8 @@ struct message_wide_write *row_write_begin(struct columba_future *future, const 
                                            struct slice partition);
 /* Gives that write a timestamp unless it has one, and submits it. For call_when_timed. */
 void row_write_timed(struct columba_future *future);
+/* The step that takes its response. */
+void row_write_done(struct part *part, const struct message *answer);
 /* The timestamp of a write that begins now. The client knows the nodes' time. */
 uint64_t row_stamp_make(const struct columba_future *future);
 

@@ -128,6 +128,11 @@ uint64_t client_write_stamp(struct client *client)
     return nodes_clock_write_stamp(&client->clock, client->now_ms);
 }
 
+bool client_write_stamp_is_last(const struct client *client, uint64_t stamp)
+{
+    return client->clock.writes.last == stamp;
+}
+
 bool client_time_is_known(const struct client *client)
 {
     return client->clock.follows_nodes;

@@ -10,7 +10,7 @@
 #include "tests/sim/workload/pushes.h"
 #include "tests/sim/workload/registers.h"
 #include "tests/sim/faults/rings.h"
-#include "tests/sim/workload/sets.h"
+#include "tests/sim/faults/sets.h"
 #include "tests/sim/faults/tables.h"
 #include "tests/sim/workload/wide.h"
 

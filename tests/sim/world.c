@@ -33,7 +33,7 @@
 #include "tests/sim/faults/upgrades.h"
 #include "tests/sim/faults/uploaders.h"
 #include "tests/sim/faults/turncoat.h"
-#include "tests/sim/workload/sets.h"
+#include "tests/sim/faults/sets.h"
 #include "tests/sim/faults/tables.h"
 #include "tests/sim/workload/wide.h"
 

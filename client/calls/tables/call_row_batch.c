@@ -115,7 +115,7 @@ struct columba_future *columba_row_batch(struct columba_client *client,
                                          const struct columba_row_changes *batch,
                                          const struct columba_call *call)
 {
-    struct columba_future *future = call_begin(client, call, call_done_plain);
+    struct columba_future *future = call_begin(client, call, row_write_done);
     struct columba_row_changes own;
     if (!call_is_begun(future) || !call_arguments(future, batch, &own, sizeof(own))) {
         return call_end(future);

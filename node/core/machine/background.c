@@ -24,6 +24,7 @@ static const uint8_t slowdown_max[BACKGROUND_TASKS] = {
     /* Any slower, and a saturated node would keep doing the reads that fingerprints save. */
     [BACKGROUND_FINGERPRINTS] = 2,
     [BACKGROUND_BACKFILL] = 16,
+    [BACKGROUND_TABLE_WALK] = 8,
 };
 
 static uint32_t halvings_now(const struct core *core)

@@ -35,6 +35,7 @@ enum background_task {
     BACKGROUND_ERASURE,
     BACKGROUND_FINGERPRINTS,
     BACKGROUND_BACKFILL, /* of inboxes after a start, and of the thread index */
+    BACKGROUND_TABLE_WALK,
     BACKGROUND_TASKS
 };
 

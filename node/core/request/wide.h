@@ -9,15 +9,11 @@
 /* True: the request was refused, for its stamp lies in the future, or so far back that what was
  * removed since may be forgotten. */
 bool wide_stamp_refuse(struct core *core, const struct event *event, uint64_t stamp);
-/* It lies that far back. */
-bool wide_stamp_is_outlived(const struct core *core, uint64_t stamp);
 /* What a deletion may use of a full disk. A user must not exhaust what an operator needs. */
 static inline enum disk_reserve wide_removal_reserve(const struct event *event)
 {
     return id_is_zero(&event->request.user) ? RESERVE_FOR_REMOVAL : RESERVE_FOR_READS;
 }
-
-#define WIDE_ROW_IS_FULL "the row is full: its columns may total at most 128 KiB"
 
 /* A WIDE_READ at SERIAL whose range and names are valid (wide_change.c). */
 void wide_read_serial(struct core *core, const struct event *event);

@@ -6,6 +6,7 @@
 #include "node/core/coordinator/rows/partition_naming.h"
 #include "node/core/coordinator/rows/row_batch.h"
 #include "node/core/request/tables/row_write.h"
+#include "node/core/coordinator/rows/wide_purge.h"
 #include "node/core/coordinator/rows/wide_row.h"
 #include "node/core/machine/answer.h"
 #include "node/core/machine/clock.h"
@@ -75,12 +76,6 @@ static void wide_written(struct core *core, struct op *op)
 static void writer_admitted(struct core *core, struct op *op)
 {
     (op->status.error == COLUMBA_OK ? row_write_start : op_finish)(core, op);
-}
-
-/* Removals go after a time (task/garbage.h). */
-bool wide_stamp_is_outlived(const struct core *core, uint64_t stamp)
-{
-    return core->unix_ms > hlc_unix_ms(stamp) + core->config.records_kept_ms / 2;
 }
 
 bool wide_stamp_refuse(struct core *core, const struct event *event, uint64_t stamp)

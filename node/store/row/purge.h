@@ -32,6 +32,9 @@ static inline bool cell_can_be_purged(const struct cell *cell)
     return cell->column == COLUMN_WIDE_LAST || cell->column == COLUMN_WIDE_ELEMENT;
 }
 
+/* Whether it is such a cell, and was removed or has expired by then. */
+bool cell_is_dead_by(const struct cell *cell, uint64_t unix_ms);
+
 /* Whether the fragment adds nothing behind the row's fence. A retry whose cells are there passes.
  */
 bool purge_fence_allows(struct slice row, struct slice fragment);

@@ -8,7 +8,6 @@
 #include "node/core/coordinator/rows/wide_row.h"
 #include "node/core/coordinator/write.h"
 #include "node/core/machine/clock.h"
-#include "node/core/request/wide.h"
 #include "node/core/state.h"
 #include "node/store/row/purge.h"
 #include "proto/sharing.h"
@@ -25,6 +24,11 @@ struct purge {
     bool may_be_applied;
     op_next *done;
 };
+
+bool wide_stamp_is_outlived(const struct core *core, uint64_t stamp)
+{
+    return core->unix_ms > hlc_unix_ms(stamp) + (core->config.records_kept_ms / 2);
+}
 
 struct id wide_row_latch(const struct id *partition, struct slice key)
 {

@@ -16,6 +16,9 @@
 
 #include "node/core/machine/op.h"
 
+/* Whether tombstones that are later than this timestamp may have been purged by their age. */
+bool wide_stamp_is_outlived(const struct core *core, uint64_t stamp);
+
 /* A coordinator takes the purges and conditional writes of one row in turn. */
 struct id wide_row_latch(const struct id *partition, struct slice key);
 

@@ -14,6 +14,8 @@
 /* Names that may be asked for at once: each column of a page is held against them. */
 #define WIDE_NAMES_MAX 64u
 
+#define WIDE_ROW_IS_FULL "the row is full: its columns may total at most 128 KiB"
+
 /* NULL: it can be stored. Else what is wrong with it. */
 const char *wide_write_problem(const struct message_wide_write *write);
 /* The row to be merged, of a write that has no problem; its cells carry the stamp. Empty: no

@@ -6,9 +6,14 @@
  * The step ends with the first partition that a visit leaves unfinished. Waves double in size, so
  * the visits that must be repeated for that reason never outnumber those that count.
  *
+ * A walk is background work (machine/background.h). While clients are delayed its waves shrink, and
+ * it rests before each response.
+ *
  * TABLE_CLEAR runs at ALL. It thereby finds rows of any consistency level, and leaves no replica
  * that would acknowledge a write in an old generation (node/store/row/truncation.h).
  */
+#include <sys/param.h>
+
 #include "base/assert.h"
 #include "base/name.h"
 #include "node/core/coordinator/levels.h"
@@ -24,6 +29,8 @@
 
 /* Each visit holds pages of rows, and takes an operation from the clients'. */
 #define WAVE_MAX 16U
+/* Well below the time after which a client asks another node. */
+#define REST_MAX_MS 700U
 
 struct walk {
     struct record_page page; /* first, for the scan; its `visited` counts finished partitions */
@@ -33,6 +40,8 @@ struct walk {
     struct parts parts;
     struct visit_result *results; /* beside the keys */
     uint32_t begun;
+    uint64_t began_ms;
+    uint64_t rested_ms; /* when the response is due */
 };
 
 static uint32_t covered_share(uint16_t keyspace, struct slice position)
@@ -104,12 +113,33 @@ static void walk_respond(struct core *core, struct op *op)
     op_end(core, op);
 }
 
+static void walk_rest(struct core *core, struct op *op)
+{
+    const struct walk *walk = op->request;
+    if (core->now_ms < walk->rested_ms) {
+        op_deadline_set(core, op, DEADLINE_PAUSE, walk_rest);
+    } else {
+        walk_respond(core, op);
+    }
+}
+
+static void step_finish(struct core *core, struct op *op)
+{
+    struct walk *walk = op->request;
+    COLUMBA_ASSERT(core->now_ms >= walk->began_ms);
+    const uint32_t step_ms = (uint32_t)MIN(core->now_ms - walk->began_ms + 1, REST_MAX_MS);
+    const uint64_t rest_ms = background_rest_ms(core, BACKGROUND_TABLE_WALK, step_ms);
+    walk->rested_ms = core->now_ms + MIN(rest_ms, REST_MAX_MS);
+    walk_rest(core, op);
+}
+
 static void wave_done(struct core *core, struct op *op);
 
 static void wave_begin(struct core *core, struct op *op)
 {
     struct walk *walk = op->request;
-    const uint32_t size = walk->begun < WAVE_MAX ? walk->begun + 1 : WAVE_MAX;
+    const uint64_t size =
+        MIN(walk->begun + 1, background_rate(core, BACKGROUND_TABLE_WALK, WAVE_MAX));
     parts_begin(&walk->parts, wave_done);
     for (uint32_t i = 0; i < size && walk->begun < walk->page.fetch.count; i++) {
         partition_visit_begin(core, op, &walk->parts, &walk->order, &walk->results[walk->begun]);
@@ -131,7 +161,7 @@ static void wave_done(struct core *core, struct op *op)
         op_finish(core, op);
     } else if (fetch->visited < walk->begun || walk->begun == fetch->count ||
                core->now_ms > walk->order.due_ms) {
-        walk_respond(core, op);
+        step_finish(core, op);
     } else {
         wave_begin(core, op);
     }
@@ -178,6 +208,7 @@ static void walk_begin(struct core *core, struct op *op, uint16_t keyspace,
         op_refuse(core, op, ERR_NO_MEMORY, NULL);
         return;
     }
+    walk->began_ms = core->now_ms;
     walk->order.selection = (enum partition_selection)request->selection;
     walk->page.keyspace = keyspace;
     walk->page.types = table_bit(TABLE_PARTITION);

@@ -258,6 +258,49 @@ static void a_write_has_one_stamp(void **state)
     end();
 }
 
+static _Atomic uint64_t fence;
+static _Atomic bool is_in_doubt;
+
+/* Without a fence, the next write's timestamp becomes it. */
+static bool fences(struct fake_node *its, const struct message *request, struct message *answer)
+{
+    (void)its;
+    if (request->type != MESSAGE_WIDE_WRITE) {
+        return false;
+    }
+    fence = fence != 0 ? fence : request->wide_write.stamp;
+    *answer = (struct message){.type = MESSAGE_STATUS,
+                               .status = {.error = ERR_TOO_LATE, .outcome_unknown = is_in_doubt}};
+    return request->wide_write.stamp <= fence;
+}
+
+static void a_write_behind_a_purge_is_stamped_again_only_if_that_is_safe(void **state)
+{
+    (void)state;
+    struct columba_row_write write = a_write();
+    begin(FAKE_WELL, NULL);
+    node->script = fences;
+    struct columba_future *alone = done(columba_row_put(client, &write, NULL));
+    assert_true(columba_future_stamp(alone) > fence);
+
+    write.stamp = columba_future_stamp(alone);
+    fence = write.stamp;
+    assert_int_equal(put(&write), COLUMBA_ERROR_TOO_LATE);
+    columba_future_destroy(alone);
+
+    write.stamp = 0;
+    fence = 0;
+    struct columba_future *first = columba_row_put(client, &write, NULL);
+    struct columba_future *second = columba_row_delete(client, &write, NULL);
+    assert_int_equal(finish(first), COLUMBA_ERROR_TOO_LATE);
+    assert_int_equal(finish(second), COLUMBA_ERROR_OK);
+
+    fence = 0;
+    is_in_doubt = true;
+    assert_int_equal(put(&write), COLUMBA_ERROR_TOO_LATE);
+    end();
+}
+
 /* Under the node's lock. */
 static struct {
     uint64_t stamp;
@@ -694,6 +737,7 @@ int main(void)
         cmocka_unit_test(a_row_is_the_columns_it_has),
         cmocka_unit_test(a_scan_stays_in_its_range),
         cmocka_unit_test(a_write_has_one_stamp),
+        cmocka_unit_test(a_write_behind_a_purge_is_stamped_again_only_if_that_is_safe),
         cmocka_unit_test(a_range_is_removed_page_by_page_with_one_stamp),
         cmocka_unit_test(a_bound_without_its_length_removes_nothing),
         cmocka_unit_test(columns_without_their_count_are_not_taken_for_none),

@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "node/core/machine/background.h"
 #include "node/core/task/thread_backfill.h"
 #include "node/store/row/truncation.h"
 #include "proto/device_keys.h"
@@ -401,6 +402,29 @@ static void generations_merge_in_any_order(void **state)
     assert_bytes_equal(merged(rows[2], rows[5]), rows[5]);
 }
 
+static void a_walk_rests_while_clients_are_delayed(void **state)
+{
+    (void)state;
+    assert_asked(WRITE(ANN, .rows = numbered(0, 3)), COLUMBA_OK);
+    solo.peers = peer_lists_nothing;
+    const struct message *drop =
+        MESSAGE(TABLE_CLEAR, .table_clear = {.table = TEXT("orders"), .stamp = stamp_next()});
+    for (unsigned i = 0; i < BACKGROUND_HALVINGS_MAX; i++) {
+        background_slow_down(solo.core);
+        solo_wait(BACKGROUND_WINDOW_MS);
+    }
+    const uint64_t slowed = solo_post(NODE_NONE, drop);
+    solo_wait(5);
+    assert_null(solo_answer(slowed));
+    solo_wait(100);
+    assert_int_equal(solo_answer(slowed)->type, MESSAGE_PARTITIONS);
+
+    solo_wait(BACKGROUND_HALVINGS_MAX * BACKGROUND_RECOVERY_MS);
+    const uint64_t prompt = solo_post(NODE_NONE, drop);
+    solo_wait(0);
+    assert_non_null(solo_answer(prompt));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -416,6 +440,7 @@ int main(void)
         TEST(first_and_greatest_columns_start_again),
         TEST(a_late_copy_of_a_drop_deletes_nothing_new),
         TEST(generations_merge_in_any_order),
+        TEST(a_walk_rests_while_clients_are_delayed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -8,6 +8,7 @@
 #include "node/core/coordinator/read/shared_read.h"
 #include "node/core/coordinator/write.h"
 #include "node/core/state.h"
+#include "node/store/row/purge.h"
 #include "proto/wide.h"
 #include "ring/consistency.h"
 
@@ -110,6 +111,7 @@ static void a_failed_write_says_whether_it_may_be_there_and_only_then_leaves_hin
     };
     static const uint32_t levels[] = {0, CONSISTENCY_ONE, CONSISTENCY_QUORUM, CONSISTENCY_ALL};
     elsewhere_begin(PARTITION_WIDE, written_make);
+    solo.core->format = PURGE_SINCE - 1; /* so that a full row ends the request */
     for (size_t i = 0; i < COUNT_OF(cases); i++) {
         const struct core_counters before = solo_counters();
         const struct message_status *status =

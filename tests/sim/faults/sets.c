@@ -1,4 +1,4 @@
-#include "tests/sim/workload/sets.h"
+#include "tests/sim/faults/sets.h"
 
 #include <stdlib.h>
 
