@@ -411,7 +411,9 @@ class Repeats(Case):
             "LD_PRELOAD": str(library),
             "FAKETIME": "+600",
             "FAKETIME_DONT_FAKE_MONOTONIC": "1",
-            "ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0",
+            # The sanitizer's allocator would read the clock, and libfaketime allocates to start.
+            "ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "")
+            + ":verify_asan_link_order=0:allocator_release_to_os_interval_ms=-1",
         }
         with mock.patch.dict(os.environ, wrong):
             url = self.gateway(*JWT_KEY).url
