@@ -66,22 +66,12 @@ static int scene_run(const char *path, bool is_update)
 /* What it takes more than a scene for: time, floods, damage, devices that type. */
 static bool is_beyond_scenes(const char *counter)
 {
-    static const char *const names[] = {"overloaded",
-                                        "comparisons_refused",
-                                        "comparisons_held_up",
-                                        "garbage",
-                                        "signals",
-                                        "hints_unreadable",
-                                        "log_rows_trimmed",
-                                        "pushes_dropped",
-                                        "effects_dropped",
-                                        "clocks_refused",
-                                        "rows_streamed",
-                                        "bytes_streamed",
-                                        "reserve_writes",
-                                        "rows_cleaned",
-                                        "background_yield_percent",
-                                        "calls_overtaken"};
+    static const char *const names[] = {
+        "overloaded",      "comparisons_refused", "comparisons_held_up", "garbage",
+        "signals",         "hints_unreadable",    "log_rows_trimmed",    "pushes_dropped",
+        "effects_dropped", "clocks_refused",      "rows_streamed",       "bytes_streamed",
+        "reserve_writes",  "rows_cleaned",        "row_purges",          "background_yield_percent",
+        "calls_overtaken"};
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
         if (strcmp(names[i], counter) == 0) {
             return true;

@@ -6,8 +6,8 @@
  * The step ends with the first partition that a visit leaves unfinished. Waves double in size, so
  * the visits that must be repeated for that reason never outnumber those that count.
  *
- * A walk is background work (machine/background.h). While clients are delayed its waves shrink, and
- * it rests before each response.
+ * A walk is background work (machine/background.h). While clients are delayed its waves and steps
+ * shrink, and it rests before each response.
  *
  * TABLE_CLEAR runs at ALL. It thereby finds rows of any consistency level, and leaves no replica
  * that would acknowledge a write in an old generation (node/store/row/truncation.h).
@@ -29,8 +29,8 @@
 
 /* Each visit holds pages of rows, and takes an operation from the clients'. */
 #define WAVE_MAX 16U
-/* Well below the time after which a client asks another node. */
-#define REST_MAX_MS 700U
+/* A step rests no longer than this after it began, so its client does not ask another node. */
+#define REST_MAX_MS 800U
 
 struct walk {
     struct record_page page; /* first, for the scan; its `visited` counts finished partitions */
@@ -129,7 +129,7 @@ static void step_finish(struct core *core, struct op *op)
     COLUMBA_ASSERT(core->now_ms >= walk->began_ms);
     const uint32_t step_ms = (uint32_t)MIN(core->now_ms - walk->began_ms + 1, REST_MAX_MS);
     const uint64_t rest_ms = background_rest_ms(core, BACKGROUND_TABLE_WALK, step_ms);
-    walk->rested_ms = core->now_ms + MIN(rest_ms, REST_MAX_MS);
+    walk->rested_ms = MIN(core->now_ms + rest_ms, walk->began_ms + REST_MAX_MS);
     walk_rest(core, op);
 }
 
@@ -185,7 +185,8 @@ static void partitions_listed(struct core *core, struct op *op)
         slice_equal(walk->position, slice_of(fetch->keys[0].key.data, KEY_PREFIX_BYTES - 1))) {
         walk->results[0].after = walk->after;
     }
-    walk->order.due_ms = core->now_ms + RECORD_PAGE_PHASE_MS;
+    walk->order.due_ms =
+        core->now_ms + background_rate(core, BACKGROUND_TABLE_WALK, RECORD_PAGE_PHASE_MS);
     op->may_be_applied = walk->order.stamp != 0 && fetch->count > 0;
     wave_begin(core, op);
 }

@@ -67,9 +67,9 @@ static void a_newer_format_is_refused_and_the_writer_named(void **state)
 {
     (void)state;
     struct engine *engine = NULL;
-    file_write("FORMAT", "columba data directory\nformat 23\nwritten by columba 9.8.7\n");
+    file_write("FORMAT", "columba data directory\nformat 99\nwritten by columba 9.8.7\n");
     assert_int_equal(open_engine(&engine), ERR_NEWER_FORMAT);
-    assert_non_null(strstr(text, "by columba 9.8.7 in format 23;"));
+    assert_non_null(strstr(text, "by columba 9.8.7 in format 99;"));
     assert_non_null(strstr(text, directory));
     assert_int_not_equal(access(file_path("CURRENT"), F_OK), 0);
 }

@@ -130,7 +130,8 @@ static struct slice random_plain_row(struct random *random, uint8_t table)
             if (spec->subkey != SUBKEY_NONE) {
                 cell.subkey = subkey_of(spec, subkey);
             }
-            if (table == TABLE_WIDE && column == COLUMN_WIDE_DELETED) {
+            if (table == TABLE_WIDE &&
+                (column == COLUMN_WIDE_DELETED || column >= COLUMN_WIDE_FENCE)) {
                 cell.timestamp++;
                 cell.expires_at_ms = 0;
             }
