@@ -5,6 +5,7 @@
 #include "base/assert.h"
 #include "proto/record.h"
 #include "proto/sharing.h"
+#include "proto/tables/table_name.h"
 #include "ring/consistency.h"
 #include "tests/sim/model/table_history.h"
 #include "tests/sim/workload/caller.h"
@@ -37,6 +38,7 @@ struct table_players {
     struct random random;
     struct player players[PLAYERS];
     struct table_history history;
+    uint64_t listing_began; /* 0: no listing is in flight */
 };
 
 static void turn(void *context, uint64_t argument);
@@ -74,7 +76,7 @@ bool tables_are_done(const struct table_players *players)
             return false;
         }
     }
-    return true;
+    return players == NULL || players->listing_began == 0;
 }
 
 /* ---- requests ---- */
@@ -140,6 +142,30 @@ static void copy_send(void *context, uint64_t number)
         const struct message copy = clear_message(players, (uint32_t)number, slice_of(NULL, 0));
         message_send(players, &copy, copy_answered, players);
     }
+}
+
+static void listing_answered(void *context, const struct message *answer)
+{
+    struct table_players *players = context;
+    if (answer != NULL && answer->type == MESSAGE_PARTITIONS && !answer->partitions.more) {
+        const char *problem = table_history_listing(&players->history, players->listing_began,
+                                                    answer->partitions.packed);
+        if (problem != NULL) {
+            findings_add(&players->world->findings, "%s", problem);
+        }
+    }
+    players->listing_began = 0;
+}
+
+static void listing_send(struct table_players *players)
+{
+    COLUMBA_ASSERT(players->listing_began == 0);
+    const struct message listing = {.type = MESSAGE_PARTITIONS_READ,
+                                    .partitions_read = {.selection = PARTITIONS_OF_TABLE,
+                                                        .tables = slice_of_text("\1" TABLE),
+                                                        .counts = true}};
+    players->listing_began = table_history_tick(&players->history);
+    message_send(players, &listing, listing_answered, players);
 }
 
 /* ---- responses: each returns whether the call goes on ---- */
@@ -235,6 +261,9 @@ static void turn(void *context, uint64_t argument)
         return;
     }
     const uint64_t drawn = random_under(&players->random, 10);
+    if (drawn == 9 && players->listing_began == 0) {
+        listing_send(players);
+    }
     struct table_call call = {.kind = drawn == 0 ? TABLE_DELETE : TABLE_PUT};
     call.partition = (uint8_t)random_under(&players->random, TABLE_PARTITIONS);
     call.pair = (uint8_t)random_under(&players->random, TABLE_PAIRS);

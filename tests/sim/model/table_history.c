@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "base/hlc.h"
+#include "proto/tables/table_name.h"
 #include "proto/wide.h"
 #include "proto/tables/wide_batch.h"
 
@@ -167,6 +168,45 @@ const char *table_history_page(const struct table_history *history, const struct
         }
         if (read->is_final && rows[row].by[WIDE_LAST] != rows[row ^ 1U].by[WIDE_LAST]) {
             return "half of a batch has stayed";
+        }
+    }
+    return NULL;
+}
+
+static bool must_be_listed(const struct table_history *history, uint64_t began, uint8_t partition)
+{
+    for (uint32_t i = history->count; i > 0; i--) {
+        const struct table_call *call = &history->calls[i];
+        if (call->kind == TABLE_CLEAR ||
+            (call->kind == TABLE_DELETE && call->partition == partition)) {
+            return false;
+        }
+        if (call->partition == partition && call->acknowledged != 0 && call->acknowledged < began) {
+            return true;
+        }
+    }
+    return false;
+}
+
+const char *table_history_listing(const struct table_history *history, uint64_t began,
+                                  struct slice entries)
+{
+    uint64_t rows[TABLE_PARTITIONS] = {0};
+    struct reader reader = reader_of(entries);
+    struct partition_entry entry;
+    while (partition_entry_next(&reader, &entry)) {
+        const unsigned partition = entry.name.size == 3 ? entry.name.data[2] - (unsigned)'0' : ~0U;
+        if (partition >= TABLE_PARTITIONS) {
+            return "a listing has a partition that nobody wrote";
+        }
+        rows[partition] += entry.rows;
+    }
+    for (uint8_t i = 0; i < TABLE_PARTITIONS; i++) {
+        if (rows[i] > UINT64_C(2) * TABLE_PAIRS) {
+            return "a listing counts more rows than a partition has";
+        }
+        if (rows[i] < 2 && must_be_listed(history, began, i)) {
+            return "a listing misses the rows of an acknowledged batch";
         }
     }
     return NULL;

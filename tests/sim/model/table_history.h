@@ -9,6 +9,7 @@
  *   - nothing that was acknowledged before a finished clear ever shows again;
  *   - both rows of an acknowledged batch show it or something later, unless a clear may have come
  *     after it;
+ *   - a listing counts the rows of each acknowledged put that nothing later may have deleted;
  *   - in the end, both rows of a pair are alike.
  */
 #ifndef COLUMBA_SIM_TABLE_HISTORY_H
@@ -56,5 +57,8 @@ void table_history_batch(const struct table_history *history, uint32_t number, s
 /* NULL, or what is wrong with a page that has the whole partition. */
 const char *table_history_page(const struct table_history *history, const struct table_read *read,
                                const struct message_wide_page *page);
+/* The same for the entries of a whole listing that began then. */
+const char *table_history_listing(const struct table_history *history, uint64_t began,
+                                  struct slice entries);
 
 #endif
