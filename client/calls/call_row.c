@@ -255,6 +255,7 @@ void row_write_done(struct part *part, const struct message *answer)
         return;
     }
     future->restamps--;
+    client_write_stamp_raise(future->client->core, error->moved_to_ms);
     future->stamp = row_stamp_make(future);
     ((struct message *)future->state)->wide_write.stamp = future->stamp;
     row_submit(future);

@@ -244,6 +244,8 @@ uint64_t client_next_deadline_ms(const struct client *client);
 uint64_t client_clock(struct client *client);
 /* The write timestamp of a row: above those of this client's earlier writes. */
 uint64_t client_write_stamp(struct client *client);
+/* The next ones are above this time, unless it is far ahead. */
+void client_write_stamp_raise(struct client *client, uint64_t unix_ms);
 /* Whether no later one was made. */
 bool client_write_stamp_is_last(const struct client *client, uint64_t stamp);
 /* The nodes' time; before a node was heard the device's, which may be wrong by years. */

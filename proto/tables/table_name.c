@@ -8,6 +8,8 @@ _Static_assert(PARTITIONS_MAX *(PARTITION_ENTRY_HEAD_BYTES + PARTITION_NAME_MAX_
                    PAGE_MAX_BYTES,
                "a response fits a frame");
 
+enum entry_flag { ENTRY_IS_COMPLETE = 1, ENTRY_HAS_LATER_ROWS = 2 };
+
 bool table_is_reserved(struct slice table)
 {
     return sharing_covers(table) || slice_equal(table, slice_of_text(REPORT_TABLE));
@@ -46,7 +48,8 @@ void partition_entry_write(struct writer *writer, const struct partition_entry *
     writer_sized(writer, entry->name);
     writer_varint(writer, entry->rows);
     writer_varint(writer, entry->bytes);
-    writer_u8(writer, entry->is_complete);
+    writer_u8(writer, (uint8_t)((entry->is_complete ? ENTRY_IS_COMPLETE : 0) |
+                                (entry->has_later_rows ? ENTRY_HAS_LATER_ROWS : 0)));
 }
 
 bool partition_entry_next(struct reader *reader, struct partition_entry *out_entry)
@@ -59,7 +62,9 @@ bool partition_entry_next(struct reader *reader, struct partition_entry *out_ent
     entry.name = reader_sized(reader);
     entry.rows = reader_varint(reader);
     entry.bytes = reader_varint(reader);
-    entry.is_complete = reader_u8(reader) != 0;
+    const uint8_t flags = reader_u8(reader);
+    entry.is_complete = (flags & ENTRY_IS_COMPLETE) != 0;
+    entry.has_later_rows = (flags & ENTRY_HAS_LATER_ROWS) != 0;
     if (reader->failed || (entry.name.size > 0 && !partition_name_split(entry.name, &split))) {
         reader->failed = true;
         return false;

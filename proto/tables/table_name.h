@@ -40,6 +40,7 @@ struct partition_entry {
     uint64_t rows;     /* 0: it is the remnant of a truncated table */
     uint64_t bytes;
     bool is_complete; /* no later step visits it */
+    bool has_later_rows; /* of a truncation: their timestamps are above its own, so they stay */
 };
 
 /* An upper bound of what is encoded besides the name. */

@@ -87,3 +87,11 @@ Truncating and dropping need a confirmation, and spare Columba's own tables.
   $ columba --keyspace copy table show orders | head -2
   Partitions: 3
   Rows: 4
+
+A row with a later timestamp outlasts a drop, which must not pass for done.
+
+  $ columba row put clocks all right v=1
+  $ columba row put clocks all fast v=2 --stamp $(($(date +%s%3N) + 9500 << 16))
+  $ columba table drop clocks --yes
+  ! columba: dropping the table: *rows with later timestamps remain, and the other 1 are deleted* (glob)
+  [2]

@@ -1,4 +1,6 @@
 /* columba_table.h: each call takes one step of a walk, whose state is a table_cursor. */
+#include <inttypes.h>
+
 #include "base/assert.h"
 #include "client/calls/call_row.h"
 #include "client/calls/tables/table_cursor.h"
@@ -100,6 +102,7 @@ static void totals_add(struct table_cursor *cursor, const struct partition_entry
     const bool is_new = entry->rows > 0 && !id_equal(&entry->id, &cursor->counted);
     const bool is_finished = entry->rows > 0 && entry->is_complete;
     cursor->totals.exists = true;
+    cursor->has_later_rows = cursor->has_later_rows || entry->has_later_rows;
     cursor->totals.partitions += cursor->call == TABLE_CALL_STATS ? is_new : is_finished;
     cursor->totals.rows += entry->rows;
     cursor->totals.bytes += entry->bytes;
@@ -122,6 +125,13 @@ static void summary_fill(struct columba_future *future, const struct message_par
     struct partition_entry entry;
     while (partition_entry_next(&reader, &entry)) {
         totals_add(cursor, &entry);
+    }
+    if (cursor->has_later_rows && !response->more) {
+        future_refuse(future, ERR_TOO_LATE,
+                      "rows with later timestamps remain, and the other %" PRIu64 " are deleted: "
+                      "stop the table's writers, wait 10 seconds and start again",
+                      cursor->totals.rows);
+        return;
     }
     struct columba_table_summary summary = cursor->totals;
     summary.is_estimate = cursor->call == TABLE_CALL_STATS && response->more &&

@@ -8,7 +8,7 @@
 
 #define CURSOR_BASE64 sodium_base64_VARIANT_URLSAFE_NO_PADDING
 /* The numbers, the id, the lengths and the checksum. */
-#define CURSOR_HEAD_BYTES 80U
+#define CURSOR_HEAD_BYTES 88U
 #define CURSOR_TEXT_MAX_BYTES (2 * TABLE_NAMES_MAX_BYTES)
 
 static uint32_t checksum_of(const struct table_cursor *cursor, struct slice bytes)
@@ -33,6 +33,7 @@ const char *table_cursor_encode(struct columba_future *future, const struct tabl
     writer_sized(&writer, cursor->after);
     writer_sized(&writer, cursor->listed);
     writer_varint(&writer, cursor->stamp);
+    writer_u8(&writer, cursor->has_later_rows);
     writer_id(&writer, &cursor->counted);
     writer_varint(&writer, cursor->totals.partitions);
     writer_varint(&writer, cursor->totals.rows);
@@ -51,6 +52,7 @@ static bool fields_read(struct slice bytes, struct table_cursor *cursor)
     cursor->after = reader_sized(&reader);
     cursor->listed = reader_sized(&reader);
     cursor->stamp = reader_varint(&reader);
+    cursor->has_later_rows = reader_u8(&reader) != 0;
     cursor->counted = reader_id(&reader);
     cursor->totals.partitions = reader_varint(&reader);
     cursor->totals.rows = reader_varint(&reader);

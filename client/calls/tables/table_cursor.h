@@ -24,6 +24,7 @@ struct table_cursor {
     struct slice after;
     struct slice listed; /* [name sized]*: tables that earlier pages had */
     uint64_t stamp;      /* of a truncation */
+    bool has_later_rows; /* that it has left */
     struct id counted;   /* the last partition in the totals, which may continue */
     struct columba_table_summary totals;
 };

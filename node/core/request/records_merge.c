@@ -257,6 +257,9 @@ static bool stored_compare(struct core *core, struct op *op, struct slice stored
         encryption_take(item, stored);
     }
     op->status.error = item_erase(op, item, stored);
+    if (op->status.error == COLUMBA_OK && table == TABLE_WIDE) {
+        op->status.error = purge_import(stored, &item->row, &op->arena);
+    }
     if (op->status.error != COLUMBA_OK) {
         return false;
     }

@@ -51,6 +51,11 @@ struct purge_need {
 enum columba_error purge_horizon_choose(struct slice row, const struct purge_need *need,
                                         struct arena *arena, uint64_t *out_horizon);
 
+/* An imported row may be unrelated to the stored one, so its horizon must not remove what it knows
+ * nothing of. Adds to it the stored cells behind its horizon, except the elements of its own sets.
+ * Errors are those of row_merge. */
+enum columba_error purge_import(struct slice stored, struct slice *imported, struct arena *arena);
+
 struct slice purge_fence_make(uint64_t fence, uint8_t buffer[1 + PURGE_CELL_BYTES]);
 /* False if another purge, or a deletion of the row, has gone at least that far. */
 bool purge_is_due(struct slice row, uint64_t horizon);

@@ -34,6 +34,7 @@ struct visit {
     bool more;
     uint64_t rows; /* these two: of its live rows */
     uint64_t bytes;
+    uint64_t later_rows; /* of those, how many the deletions leave */
 };
 
 static void page_request(struct core *core, struct op *op);
@@ -87,7 +88,7 @@ static void page_done(struct core *core, struct op *op)
         return;
     }
     struct visit_result *result = visit->result;
-    result->entry.rows += visit->rows;
+    result->entry.rows += visit->rows - visit->later_rows;
     result->entry.bytes += visit->bytes;
     result->is_shown = result->is_shown || visit->rows > 0;
     if (!visit->more || (visit->order->purpose == VISIT_FINDS && visit->rows > 0)) {
@@ -103,9 +104,18 @@ static void page_done(struct core *core, struct op *op)
 
 /* ---- deleting ---- */
 
+/* Without memory to tell, the row counts as staying. */
+static bool row_outlasts(struct core *core, struct slice row, struct slice deletion)
+{
+    const struct slice versions[] = {row, deletion};
+    struct slice merged;
+    return row_merge(TABLE_WIDE, versions, 2, &core->effects.arena, &merged) != COLUMBA_OK ||
+           wide_row_is_present(merged, clock_message_ms(core));
+}
+
 /* A partition that was first written after the truncation has no older cells, and its GREATEST
  * cells have no timestamp that would show that. */
-static void deletions_write(struct core *core, const struct visit *visit,
+static void deletions_write(struct core *core, struct visit *visit,
                             const struct partition_row *stored, struct writer *out)
 {
     const uint64_t stamp = visit->order->stamp;
@@ -117,7 +127,12 @@ static void deletions_write(struct core *core, const struct visit *visit,
         if (wide_row_is_present(row.row, clock_message_ms(core))) {
             const bool begins_generation =
                 stored->since <= stamp && truncation_needs_generation(row.row);
-            row.row = truncation_mutation(stamp, begins_generation, buffer);
+            const struct slice deletion = truncation_mutation(stamp, begins_generation, buffer);
+            if (row_outlasts(core, row.row, deletion)) {
+                visit->result->entry.has_later_rows = true;
+                visit->later_rows++;
+            }
+            row.row = deletion;
             packed_row_write(out, &row);
         }
     }
@@ -137,7 +152,7 @@ static void completion_write(const struct visit *visit, struct writer *out)
 
 static void page_clear(struct core *core, struct op *op, const struct partition_row *stored)
 {
-    const struct visit *visit = op->request;
+    struct visit *visit = op->request;
     if (stored->cleared >= visit->order->stamp) {
         visit_complete(core, op);
         return;
@@ -228,6 +243,7 @@ static void page_measure(const struct core *core, struct visit *visit)
     struct packed_row row;
     visit->rows = 0;
     visit->bytes = 0;
+    visit->later_rows = 0;
     packed_reader_init(&reader, visit->packed);
     while (packed_reader_next(&reader, &row)) {
         visit->last = row.clustering;

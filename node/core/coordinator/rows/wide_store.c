@@ -4,6 +4,7 @@
 #include "node/core/coordinator/levels.h"
 #include "node/core/coordinator/rows/wide_purge.h"
 #include "node/core/coordinator/write.h"
+#include "node/core/machine/clock.h"
 #include "node/core/machine/latch.h"
 #include "node/core/state.h"
 #include "node/store/row/purge.h"
@@ -31,6 +32,8 @@ static void storing_end(struct core *core, struct op *op)
 {
     const struct storing *storing = op->request;
     if (op->status.error == ERR_TOO_LATE) {
+        /* The fence may have the time of a faster clock than the client follows. */
+        op->status.moved_to_ms = hlc_unix_ms(clock_stamp_fastest(core)) + 1;
         op->status.text = slice_of_text("the row has purged deletions that are later than this "
                                         "write: repeat it with a new timestamp if it still holds");
     }

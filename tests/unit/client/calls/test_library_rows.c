@@ -270,7 +270,9 @@ static bool fences(struct fake_node *its, const struct message *request, struct 
     }
     fence = fence != 0 ? fence : request->wide_write.stamp;
     *answer = (struct message){.type = MESSAGE_STATUS,
-                               .status = {.error = ERR_TOO_LATE, .outcome_unknown = is_in_doubt}};
+                               .status = {.error = ERR_TOO_LATE,
+                                          .outcome_unknown = is_in_doubt,
+                                          .moved_to_ms = (fence >> 16) + 1}};
     return request->wide_write.stamp <= fence;
 }
 
@@ -280,6 +282,7 @@ static void a_write_behind_a_purge_is_stamped_again_only_if_that_is_safe(void **
     struct columba_row_write write = a_write();
     begin(FAKE_WELL, NULL);
     node->script = fences;
+    fence = (fake_unix_ms() + 9000) << 16;
     struct columba_future *alone = done(columba_row_put(client, &write, NULL));
     assert_true(columba_future_stamp(alone) > fence);
 

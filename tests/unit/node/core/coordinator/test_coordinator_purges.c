@@ -107,6 +107,7 @@ static void a_late_copy_is_rejected_unless_its_elements_are_still_there(void **s
     assert_done(N3, stays);
     const struct message *answer = ask(N3, goes);
     assert_int_equal(error_of(answer), ERR_TOO_LATE);
+    assert_true(answer->status.moved_to_ms > stage_unix_ms(world.stage));
     assert_false(answer->status.outcome_unknown);
     assert_groups(N2, CONSISTENCY_ALL, 0, 1);
 }
@@ -200,6 +201,29 @@ static void nothing_is_purged_before_the_upgrade_is_finalized(void **state)
     assert_answered(ERR_TOO_LARGE, N1, writing(ADD, GROUPS_PER_ROW));
 }
 
+static struct cell element_of(const char *subkey, uint64_t stamp)
+{
+    return (struct cell){COLUMN_WIDE_ELEMENT, TEXT(subkey), stamp, .value = slice_of("", 1)};
+}
+
+static void an_imported_horizon_removes_only_elements_of_its_own_sets(void **state)
+{
+    (void)state;
+    world_begin();
+    const struct cell mine = {COLUMN_WIDE_LAST, TEXT("mine"), 5, .value = slice_of("\0v", 2)};
+    const struct cell horizon = {.column = COLUMN_WIDE_HORIZON, .timestamp = 9};
+    const struct cell stored[] = {mine, element_of("\1r1", 5), element_of("\1s1", 5),
+                                  element_of("\1s2", 5), element_of("\1t1", 5)};
+    const struct cell imported[] = {element_of("\1s3", 7), horizon};
+    const struct cell expected[] = {mine, stored[1], imported[0], stored[4], horizon};
+    struct slice versions[] = {row_build(&world.arena, stored, COUNT_OF(stored)),
+                               row_build(&world.arena, imported, COUNT_OF(imported))};
+    struct slice merged;
+    assert_int_equal(purge_import(versions[0], &versions[1], &world.arena), COLUMBA_OK);
+    assert_int_equal(row_merge(TABLE_WIDE, versions, 2, &world.arena, &merged), COLUMBA_OK);
+    assert_bytes_equal(merged, row_build(&world.arena, expected, COUNT_OF(expected)));
+}
+
 int test_coordinator_purges(void)
 {
     const struct CMUnitTest tests[] = {
@@ -209,6 +233,7 @@ int test_coordinator_purges(void)
         WORLD_TEST(a_conditional_write_purges_and_its_late_copy_is_rejected),
         WORLD_TEST(a_conditional_write_that_a_purge_overtakes_is_not_acknowledged),
         WORLD_TEST(a_conditional_write_that_is_decided_survives_a_purge),
+        WORLD_TEST(an_imported_horizon_removes_only_elements_of_its_own_sets),
         WORLD_TEST(a_purge_waits_for_a_replica_that_is_down),
         WORLD_TEST(nothing_is_purged_before_the_upgrade_is_finalized),
     };
