@@ -377,8 +377,10 @@ const struct tool_command command_table[] = {
         .text = "'put' sets columns of a row. 'get' prints a row, and 'scan' a partition's rows in "
                 "key order; NAME selects columns. 'delete' removes the named columns, a row, or "
                 "with --from, --to or --all a range of rows.\n"
-                "A row key that is not plain text is printed as 0x and hexadecimal digits. You can "
-                "pass it back in that form while the row exists, and with --hex at any time.",
+                "A row or partition key that is not plain text is printed as 0x and hexadecimal "
+                "digits. You can "
+                "pass it back in that form while the row or partition exists, and with --hex at "
+                "any time.",
         .examples = "columba row put profiles ann main city=Lisbon\n"
                     "columba row scan profiles ann",
     },
@@ -403,7 +405,8 @@ const struct tool_command command_table[] = {
         .text =
             "'list' prints the keyspace's tables, and 'partitions' the keys of a table's "
             "partitions. 'show' prints a table's size and traffic. A key that is not plain text "
-            "is printed as 0x and hexadecimal digits, which you can pass back with --hex.\n"
+            "is printed as 0x and hexadecimal digits, which you can pass back while the partition "
+            "has rows.\n"
             "'truncate' deletes all rows, and 'drop' also removes the table from the list. "
             "Both need all nodes.\n"
             "A partition that only releases before 0.6.0 have written is unnamed, and belongs "

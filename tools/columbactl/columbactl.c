@@ -17,6 +17,7 @@
 #include "tools/columbactl/columbactl_topology.h"
 #include "tools/columbactl/nodetool.h"
 #include "tools/common/printable.h"
+#include "tools/common/printed_key.h"
 #include "tools/common/tool.h"
 
 /* Flushing and draining take their time. */
@@ -155,6 +156,23 @@ static bool is_asked(const struct tool *tool, const char *command, const char *w
            strcmp(tool->arguments[0], word) == 0;
 }
 
+/* The node takes a binary partition key as bare digits, after partition-hex. An administrative
+ * connection cannot read rows, so it cannot look up whether a printed key is text. */
+static void partition_take(struct tool *tool, const char **arguments)
+{
+    uint8_t key[COLUMBA_ROW_PARTITION_MAX_BYTES];
+    memcpy(arguments, tool->arguments, tool->argument_count * sizeof(*arguments));
+    if (strcmp(arguments[0], "partition") == 0 &&
+        printed_key_decode(arguments[2], key, sizeof(key)) > 0) {
+        tool_warn(tool, "reading the key as bytes; if it is text that begins with 0x, pass that "
+                        "text in hexadecimal to partition-hex");
+        arguments[0] = "partition-hex";
+    }
+    if (strcmp(arguments[0], "partition-hex") == 0 && strncmp(arguments[2], "0x", 2) == 0) {
+        arguments[2] += 2;
+    }
+}
+
 static enum tool_exit ask(struct tool *tool, const struct ctl_command *command, const char *node,
                           bool waits)
 {
@@ -175,6 +193,11 @@ static enum tool_exit ask(struct tool *tool, const struct ctl_command *command, 
         asked = topology_change(tool, node);
     } else if (is_asked(tool, "topology", "abort")) {
         asked = topology_abort(tool, node);
+    } else if (command->show == show_endpoints) {
+        const char *arguments[ARGUMENTS_MAX];
+        partition_take(tool, arguments);
+        asked =
+            columba_admin(tool->client, node, command->name, arguments, tool->argument_count, NULL);
     } else {
         asked = columba_admin(tool->client, node, question_of(command), tool->arguments,
                               tool->argument_count, NULL);
@@ -365,7 +388,8 @@ static enum tool_exit run_parsed(struct tool *tool, const struct ctl_command *co
     if (command->show == show_endpoints &&
         (strncmp(tool->arguments[0], "partition", strlen("partition")) == 0) !=
             (tool->argument_count == 3)) {
-        return tool_wrong(tool, "expected conversation NAME, user NAME or partition TABLE KEY");
+        return tool_wrong(tool, "expected conversation NAME, user NAME, partition TABLE KEY or "
+                                "partition-hex TABLE HEX");
     }
     if (command->show == show_endpoints || command->show == show_ring ||
         command->show == show_ring_ranges) {

@@ -69,9 +69,11 @@ const struct tool_command ctl_command_table[] = {
         .run = ctl_run,
         .summary = "show the replicas of a conversation, user or partition",
         .usage = "conversation|user NAME [--node NODE]\n"
-                 "partition|partition-hex TABLE KEY [--node NODE]",
+                 "partition TABLE KEY [--node NODE]\n"
+                 "partition-hex TABLE HEX [--node NODE]",
         .text = "Shows which nodes store a conversation, a user's data, or a partition of rows. "
-                "'partition-hex' takes the key in hexadecimal.",
+                "A KEY of 0x and hexadecimal digits is a binary key, as 'columba table "
+                "partitions' prints it. 'partition-hex' takes any key in hexadecimal.",
         .examples = "columbactl getendpoints conversation garden",
     },
     {

@@ -248,7 +248,9 @@ struct request;
     X(console, "console", "")                                                                      \
     X(describecluster, "describecluster", "*")                                                     \
     X(getendpoints,                                                                                \
-      "getendpoints conversation|user NAME [KEYSPACE], or partition TABLE KEY [KEYSPACE]", "*")    \
+      "getendpoints conversation|user NAME [KEYSPACE], or partition|partition-hex TABLE KEY "      \
+      "[KEYSPACE]",                                                                                \
+      "*")                                                                                         \
     X(gossipinfo, "gossipinfo", "*")                                                               \
     X(directories, "directories", "*")                                                             \
     X(forgetdirectory, "forgetdirectory NODE", "")                                                 \

@@ -155,7 +155,8 @@ static enum tool_exit run(struct batch *batch, const char *stamp_text)
     if (!tool_connect(tool, &result)) {
         return result;
     }
-    if (!row_bytes_take(&batch->given, tool->arguments[1], &batch->partition) ||
+    if (!row_partition_take(&batch->given, tool->arguments[0], tool->arguments[1],
+                            &batch->partition) ||
         !changes_take(batch)) {
         return tool->was_misused ? TOOL_USAGE : TOOL_FAILED;
     }

@@ -502,7 +502,7 @@ static enum tool_exit run(struct tool *tool, const struct row_options *options)
         return result;
     }
     result = TOOL_USAGE;
-    if (row_bytes_take(&options->given, tool->arguments[2], &row.partition) &&
+    if (row_partition_take(&options->given, row.table, tool->arguments[2], &row.partition) &&
         key_take(&row, action->has_row ? tool->arguments[3] : NULL, ROW_KEY_ROW, &row.row)) {
         result = action->run(&row);
     }

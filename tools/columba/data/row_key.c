@@ -1,38 +1,10 @@
 #include "tools/columba/data/row_key.h"
 
-#include <sodium.h>
 #include <string.h>
 
 #include "base/assert.h"
-#include "base/utf8.h"
-
-bool row_key_is_text(const void *key, size_t size)
-{
-    struct slice rest = slice_of(key, size);
-    if (size > 0 && (rest.data[0] == ' ' || rest.data[size - 1] == ' ')) {
-        return false;
-    }
-    while (rest.size > 0) {
-        uint32_t character = 0;
-        const size_t length = utf8_character(rest, &character);
-        if (length == 0 || !utf8_is_shown(character)) {
-            return false;
-        }
-        rest = slice_of(rest.data + length, rest.size - length);
-    }
-    return true;
-}
-
-/* The size of the key that is printed as `text`; 0 if only the text itself is. */
-static size_t printed_decode(const char *text, uint8_t out_key[COLUMBA_ROW_KEY_MAX_BYTES])
-{
-    size_t size = 0;
-    if (strncmp(text, "0x", 2) != 0 || sodium_hex2bin(out_key, COLUMBA_ROW_KEY_MAX_BYTES, text + 2,
-                                                      strlen(text + 2), NULL, &size, NULL) != 0) {
-        return 0;
-    }
-    return row_key_is_text(out_key, size) ? 0 : size;
-}
+#include "base/slice.h"
+#include "tools/common/printed_key.h"
 
 enum first_row { FIRST_UNREAD, FIRST_NONE, FIRST_SAME, FIRST_TEXT, FIRST_BINARY };
 
@@ -49,7 +21,7 @@ static enum first_row first_row_read(struct tool *tool, struct columba_row_range
         struct columba_future *next = columba_row_scan(tool->client, &range, NULL);
         columba_future_destroy(future);
         future = next;
-        if (!tool_wait(tool, future, "looking up a row key in %s", range.table)) {
+        if (!tool_wait(tool, future, "looking up a key in %s", range.table)) {
             columba_future_destroy(future);
             return FIRST_UNREAD;
         }
@@ -60,7 +32,7 @@ static enum first_row first_row_read(struct tool *tool, struct columba_row_range
     enum first_row first = FIRST_NONE;
     if (page->row_count > 0) {
         const struct slice key = slice_of(page->rows[0].row, page->rows[0].row_bytes);
-        first = row_key_is_text(key.data, key.size) ? FIRST_TEXT : FIRST_BINARY;
+        first = printed_key_is_text(key.data, key.size) ? FIRST_TEXT : FIRST_BINARY;
         first = slice_equal(key, from) ? FIRST_SAME : first;
     }
     columba_future_destroy(future);
@@ -84,7 +56,7 @@ bool row_key_take(const struct row_given *given, const struct columba_row_range 
                   const char *text, enum row_key_use use, struct row_bytes *out_key)
 {
     uint8_t bytes[COLUMBA_ROW_KEY_MAX_BYTES];
-    const size_t size = given->is_hex ? 0 : printed_decode(text, bytes);
+    const size_t size = given->is_hex ? 0 : printed_key_decode(text, bytes, sizeof(bytes));
     if (!row_bytes_take(given, text, out_key)) {
         return false;
     }
@@ -108,5 +80,37 @@ bool row_key_take(const struct row_given *given, const struct columba_row_range 
     COLUMBA_ASSERT(size <= out_key->size);
     memcpy(out_key->data, bytes, size);
     out_key->size = size;
+    return true;
+}
+
+static enum first_row partition_first_row(struct tool *tool, const char *table, struct slice key)
+{
+    const struct columba_row_range range = {
+        .table = table, .partition = key.data, .partition_bytes = key.size};
+    return first_row_read(tool, range, slice_of(NULL, 0));
+}
+
+bool row_partition_take(const struct row_given *given, const char *table, const char *text,
+                        struct row_bytes *out_key)
+{
+    uint8_t bytes[COLUMBA_ROW_PARTITION_MAX_BYTES];
+    const size_t size = given->is_hex ? 0 : printed_key_decode(text, bytes, sizeof(bytes));
+    enum first_row as_text = FIRST_NONE;
+    enum first_row as_bytes = FIRST_NONE;
+    if (size > 0 && strlen(text) <= COLUMBA_ROW_PARTITION_MAX_BYTES) {
+        as_text = partition_first_row(given->tool, table, slice_of_text(text));
+    }
+    if (size > 0 && as_text == FIRST_NONE) {
+        as_bytes = partition_first_row(given->tool, table, slice_of(bytes, size));
+    }
+    if (as_text == FIRST_UNREAD || as_bytes == FIRST_UNREAD ||
+        !row_bytes_take(given, text, out_key)) {
+        return false;
+    }
+    if (as_bytes != FIRST_NONE) {
+        COLUMBA_ASSERT(size <= out_key->size);
+        memcpy(out_key->data, bytes, size);
+        out_key->size = size;
+    }
     return true;
 }

@@ -9,7 +9,7 @@
 
 #include "base/bytes.h"
 #include "tools/columba/columba_commands.h"
-#include "tools/columba/data/row_key.h"
+#include "tools/common/printed_key.h"
 #include "tools/common/printable.h"
 
 /* What a terminal shows of names in front of a table; further columns are in --format json. */
@@ -44,7 +44,7 @@ static json_t *column_json(const struct columba_row_column *column)
 void row_key_add(json_t *object, const char *name, const void *key, size_t size)
 {
     command_add_named_bytes(object, name, key, size);
-    if (!row_key_is_text(key, size) && size <= COLUMBA_ROW_PARTITION_MAX_BYTES) {
+    if (!printed_key_is_text(key, size) && size <= COLUMBA_ROW_PARTITION_MAX_BYTES) {
         char hex_name[sizeof("partition_hex")];
         char hex[2 * COLUMBA_ROW_PARTITION_MAX_BYTES + 1];
         snprintf(hex_name, sizeof(hex_name), "%s_hex", name);

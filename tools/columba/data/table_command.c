@@ -287,7 +287,7 @@ static enum tool_exit table_name(struct tool *tool, const struct table_options *
     size_t named = 0;
     for (size_t i = 2; i < tool->argument_count; i++) {
         struct row_bytes key = {0};
-        if (!row_bytes_take(&options->given, tool->arguments[i], &key)) {
+        if (!row_partition_take(&options->given, table_of(tool), tool->arguments[i], &key)) {
             return tool->was_misused ? TOOL_USAGE : TOOL_FAILED;
         }
         struct columba_future *future =
