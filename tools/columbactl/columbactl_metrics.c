@@ -17,9 +17,14 @@ static void top_list_show(const char *heading, const json_t *rows)
         const json_t *row = json_array_get(rows, i);
         char bytes[SHOW_BYTES];
         show_bytes(json_object_get(row, "bytes_per_s"), bytes);
-        printf("%10.1f  %4.0f%%  %11s  %s\n", json_number_value(json_object_get(row, "per_s")),
+        printf("%10.1f  %4.0f%%  %11s  %s", json_number_value(json_object_get(row, "per_s")),
                100 * json_number_value(json_object_get(row, "share")), bytes,
                show_text(row, json_is_string(json_object_get(row, "name")) ? "name" : "id"));
+        if (json_is_string(json_object_get(row, "keyspace")) &&
+            !json_is_true(json_object_get(row, "is_default_keyspace"))) {
+            printf(" (keyspace %s)", show_text(row, "keyspace"));
+        }
+        putchar('\n');
     }
     if (json_array_size(rows) == 0) {
         puts("(no recent requests)");

@@ -66,6 +66,15 @@ What columbactl shows of nodes. `?` is before what it asks; node/shell/admin/adm
                    900                  901
                    901 18446744073709551615 c:7411 (dc1/r-c)
 
+`top` names each keyspace but the default one.
+
+  $ rows='[{name:"t", keyspace:"chat", is_default_keyspace:true}, {name:"t", keyspace:"two", is_default_keyspace:false}]'
+  $ answers "{tables:$rows, partitions:$rows}"; ctl top | grep -oE ' t( .*)?$'
+   t
+   t (keyspace two)
+   t
+   t (keyspace two)
+
 The keyspace of the environment counts where one is meant; to name one elsewhere is a mistake.
 
   $ answers '{replicas:[{name:"a", address:"a:7411"}, {name:"b", address:"b:7411"}]}'
