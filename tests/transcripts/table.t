@@ -16,6 +16,12 @@ A batch applies all of its changes, or none.
   $ quietly columba row scan orders ann --format json; gojq -c '[.rows[] | [.row, .columns[].name]]' out
   [["open-18","total","seen"],["paid-17","total"]]
 
+A verb among the names of `unset` is a forgotten `and`, unless no row follows it.
+
+  $ misused columba batch orders ann unset open-18 note delete paid-17
+  ! columba: change 1: 'delete' begins a change: put 'and' before it; to unset a column named delete, name it last, or use 'columba row delete'
+  $ columba batch orders ann unset open-18 note delete
+
 Tables and their partitions are listed. A cursor fits only its own listing.
 
   $ columba row put orders ben open-19 total=7
@@ -66,6 +72,10 @@ Truncating and dropping need a confirmation, and spare Columba's own tables.
 
   $ columba table drop orders 2>&1 | head -1
   ! columba: this deletes all rows of orders and cannot be undone: add --yes
+  $ COLUMBA_KEYSPACE= misused columba table drop names --yes
+  ! columba: COLUMBA_KEYSPACE is empty: name the table's keyspace, or unset the variable
+  $ COLUMBA_KEYSPACE= misused columba table truncate names --yes
+  ! columba: COLUMBA_KEYSPACE is empty: name the table's keyspace, or unset the variable
   $ columba table drop 'mls files' --yes
   ! columba: dropping the table: *belongs to Columba itself* (glob)
   [2]

@@ -49,6 +49,24 @@ static const struct batch_verb *verb_find(const char *word)
     return NULL;
 }
 
+/* A verb with a word after it is more likely a forgotten separator than a column. False: reported.
+ */
+static bool names_check(const struct batch *batch, size_t first, size_t end)
+{
+    struct tool *tool = batch->given.tool;
+    for (size_t i = first; i + 1 < end; i++) {
+        const char *word = tool->arguments[i];
+        if (verb_find(word) != NULL) {
+            tool_wrong(tool,
+                       "change %zu: '%s' begins a change: put 'and' before it; to unset a column "
+                       "named %s, name it last, or use 'columba row delete'",
+                       batch->count + 1, word, word);
+            return false;
+        }
+    }
+    return true;
+}
+
 /* Reads the tool's arguments from `first` to before `end`. False: reported. */
 static bool change_take(struct batch *batch, size_t first, size_t end)
 {
@@ -59,6 +77,9 @@ static bool change_take(struct batch *batch, size_t first, size_t end)
                    "change %zu: expected put ROW NAME=VALUE..., replace ROW NAME=VALUE..., unset "
                    "ROW NAME... or delete ROW",
                    batch->count + 1);
+        return false;
+    }
+    if (!names_check(batch, first + 2, end)) {
         return false;
     }
     if (batch->count == COLUMBA_ROW_BATCH_MAX_ROWS) {
