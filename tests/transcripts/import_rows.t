@@ -105,3 +105,12 @@ A header or options that cannot be used.
   ! columba: --key-file does not encrypt rows: omit it to store them in plaintext
   $ misused columba import bad.csv --table t --partition-key id --live
   ! columba: --live, --readers and --overlap do not apply with --table
+
+A row that was deleted permanently does not come back, and does not count as written.
+
+  $ columba row put closed q gone v=1; columba row delete closed q gone --for-good
+  $ printf '%s\n' p,r,v q,gone,1 q,new,2 >closed.csv
+  $ columba import closed.csv --table closed --partition-key p --row-key r
+  2 rows, 1 written; 0 bad lines
+  ! columba: line 2: partition 'q', row 'gone': missing after the write; a row that was deleted with --for-good cannot be written again
+  [2]

@@ -29,6 +29,8 @@ struct transfer {
 
 struct job {
     struct transfer *transfer;
+    bool was_missing;
+    bool is_read_from_all;
     size_t record_bytes;
     uint8_t record[];
 };
@@ -61,14 +63,70 @@ static void job_fail(const struct job *job, const struct columba_future *future)
     transfer->has_failed = true;
 }
 
+static void point_out(struct transfer *transfer, const struct file_row *row, bool is_missing,
+                      const char *problem)
+{
+    if (transfer->missing + transfer->different < CHAT_PROBLEMS_SHOWN) {
+        tool_say(transfer->tool, "line %" PRIu64 ": partition '%.*s', row '%.*s': %s", row->line,
+                 (int)row->partition.size, (const char *)row->partition.data, (int)row->row.size,
+                 (const char *)row->row.data, problem);
+    }
+    transfer->missing += is_missing;
+    transfer->different += !is_missing;
+}
+
+static void job_read(struct job *job, flight_landed landed)
+{
+    struct file_row row;
+    job_decode(job, &row);
+    const struct columba_row_read read = {.table = job->transfer->table,
+                                          .partition = row.partition.data,
+                                          .partition_bytes = row.partition.size,
+                                          .row = row.row.data,
+                                          .row_bytes = row.row.size};
+    const struct columba_call from_all = {.consistency = COLUMBA_CONSISTENCY_ALL};
+    job_submit(job,
+               columba_row_get(job->transfer->flight.client, &read,
+                               job->is_read_from_all ? &from_all : NULL),
+               landed);
+}
+
+static void check_landed(struct flight *flight, struct columba_future *future, void *user)
+{
+    struct job *job = user;
+    const struct columba_row_page *page = columba_future_rows(future);
+    (void)flight;
+    if (page == NULL) {
+        job_fail(job, future);
+    } else if (page->row_count > 0) {
+        job->transfer->written++;
+    } else if (!job->is_read_from_all) {
+        /* At a weak consistency level, a read can miss the write before it. */
+        job->is_read_from_all = true;
+        job_read(job, check_landed);
+        return;
+    } else {
+        struct file_row row;
+        job_decode(job, &row);
+        point_out(job->transfer, &row, true,
+                  "missing after the write; a row that was deleted with --for-good cannot be "
+                  "written again");
+    }
+    free(job);
+}
+
 static void put_landed(struct flight *flight, struct columba_future *future, void *user)
 {
     struct job *job = user;
     (void)flight;
-    if (columba_future_code(future) == COLUMBA_ERROR_OK) {
-        job->transfer->written++;
-    } else {
+    if (columba_future_code(future) != COLUMBA_ERROR_OK) {
         job_fail(job, future);
+    } else if (job->was_missing) {
+        /* A put to a permanently deleted row succeeds without effect. Only a read shows that. */
+        job_read(job, check_landed);
+        return;
+    } else {
+        job->transfer->written++;
     }
     free(job);
 }
@@ -114,17 +172,6 @@ static bool row_equals(const struct file_row *row, const struct columba_row *sto
     return count == row->column_count;
 }
 
-static void point_out(struct transfer *transfer, const struct file_row *row, bool is_missing)
-{
-    if (transfer->missing + transfer->different < CHAT_PROBLEMS_SHOWN) {
-        tool_say(transfer->tool, "line %" PRIu64 ": partition '%.*s', row '%.*s': %s", row->line,
-                 (int)row->partition.size, (const char *)row->partition.data, (int)row->row.size,
-                 (const char *)row->row.data, is_missing ? "missing" : "stored with other values");
-    }
-    transfer->missing += is_missing;
-    transfer->different += !is_missing;
-}
-
 static void get_landed(struct flight *flight, struct columba_future *future, void *user)
 {
     struct job *job = user;
@@ -145,9 +192,10 @@ static void get_landed(struct flight *flight, struct columba_future *future, voi
         free(job);
     } else if (transfer->mode == IMPORT_ROWS_REPLACE ||
                (transfer->mode == IMPORT_ROWS_ADD && is_missing)) {
+        job->was_missing = is_missing;
         row_put(job, &row, !is_missing);
     } else {
-        point_out(transfer, &row, is_missing);
+        point_out(transfer, &row, is_missing, is_missing ? "missing" : "stored with other values");
         free(job);
     }
 }
@@ -155,22 +203,14 @@ static void get_landed(struct flight *flight, struct columba_future *future, voi
 static void row_get(struct transfer *transfer, struct slice record)
 {
     struct job *job = malloc(sizeof(*job) + record.size);
-    struct file_row row;
     if (job == NULL) {
         tool_say(transfer->tool, "out of memory");
         transfer->has_failed = true;
         return;
     }
-    job->transfer = transfer;
-    job->record_bytes = record.size;
+    *job = (struct job){.transfer = transfer, .record_bytes = record.size};
     memcpy(job->record, record.data, record.size);
-    job_decode(job, &row);
-    const struct columba_row_read read = {.table = transfer->table,
-                                          .partition = row.partition.data,
-                                          .partition_bytes = row.partition.size,
-                                          .row = row.row.data,
-                                          .row_bytes = row.row.size};
-    job_submit(job, columba_row_get(transfer->flight.client, &read, NULL), get_landed);
+    job_read(job, get_landed);
 }
 
 static void rows_transfer(struct transfer *transfer, struct disk_table *rows)
