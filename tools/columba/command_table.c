@@ -378,9 +378,10 @@ const struct tool_command command_table[] = {
                 "key order; NAME selects columns. 'delete' removes the named columns, a row, or "
                 "with --from, --to or --all a range of rows.\n"
                 "A row or partition key that is not plain text is printed as 0x and hexadecimal "
-                "digits. You can "
-                "pass it back in that form while the row or partition exists, and with --hex at "
-                "any time.",
+                "digits. You can pass it back in that form while the row or partition exists, "
+                "and with --hex at any time.\n"
+                "The table name 'columba reports', and names that begin with 'mls' and a space, "
+                "are reserved.",
         .examples = "columba row put profiles ann main city=Lisbon\n"
                     "columba row scan profiles ann",
     },

@@ -5,12 +5,14 @@
 
 #define USE(command) "use 'columbactl " command "'"
 #define RELOAD "edit the configuration file, then " USE("reload")
+#define TABLE_SHOW "use 'columba table show TABLE'"
 
 static const struct {
     const char *command;
     const char *advice;
 } equivalents[] = {
     {"assassinate", USE("removenode NAME")},
+    {"cfstats", TABLE_SHOW},
     {"cleanup", "nodes clean up by themselves after a ring change"},
     {"clearsnapshot", USE("snapshot delete NAME")},
     {"compactionstats", USE("tasks list")},
@@ -26,6 +28,7 @@ static const struct {
     {"setlogginglevel", RELOAD},
     {"settimeout", RELOAD},
     {"stop", USE("tasks abort ID")},
+    {"tablestats", TABLE_SHOW},
     {"toppartitions", USE("top")},
     {"tpstats", USE("info")},
     {"truncatehints", USE("hints truncate")},
