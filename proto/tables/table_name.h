@@ -39,7 +39,7 @@ struct partition_entry {
     struct slice name; /* empty: it has none */
     uint64_t rows;     /* 0: it is the remnant of a truncated table */
     uint64_t bytes;
-    bool is_complete; /* no later step visits it */
+    bool is_complete;    /* no later step visits it */
     bool has_later_rows; /* of a truncation: their timestamps are above its own, so they stay */
 };
 
