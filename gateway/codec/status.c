@@ -65,6 +65,7 @@ static enum status_code code_of(const struct columba_error_info *error)
     case COLUMBA_ERROR_RATE_LIMITED:
         return STATUS_RESOURCE_EXHAUSTED;
     case COLUMBA_ERROR_DISPLACED:
+    case COLUMBA_ERROR_TOO_LATE:
         return STATUS_ABORTED;
     case COLUMBA_ERROR_TIMEOUT:
         return STATUS_DEADLINE_EXCEEDED;

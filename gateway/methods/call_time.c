@@ -42,7 +42,8 @@ bool call_time_may_start(struct call *call)
 
 void call_time_explain(struct call *call, const struct columba_error_info *error)
 {
-    if (error->code != COLUMBA_ERROR_TOO_LATE || call->options.made_at_ms == 0) {
+    const bool names_time = error->code == COLUMBA_ERROR_TOO_LATE && error->moved_to_ms != 0;
+    if (!names_time || call->options.made_at_ms == 0) {
         return;
     }
     status_fail(&call->status, STATUS_ABORTED,

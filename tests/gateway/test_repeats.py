@@ -9,7 +9,7 @@ import time
 import uuid
 from collections.abc import Callable
 from contextlib import closing
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from http.client import HTTPResponse
 from pathlib import Path
 from unittest import mock
@@ -299,7 +299,8 @@ class Scenarios:
         return self.row_write(Call(server, "WriteRows", **place, changes=[change]))
 
     def ClearTable(self) -> Scenario:
-        return self.row_write(Call(server, "ClearTable", table="repeats", confirm="repeats"))
+        clear = Call(server, "ClearTable", table=self.row["table"], confirm=self.row["table"])
+        return replace(self.row_write(clear), status=409)
 
     def NamePartition(self) -> Scenario:
         self.put("first")()
@@ -365,6 +366,14 @@ class Repeats(Case):
         scenario.first.time_ms = int(next_ms)
         self.assertEqual(scenario.first.attempt().status, 200)
         self.assertEqual(scenario.state()["contacts"][0]["rule"], "CONTACT_RULE_ALLOWED")
+
+    def test_a_clearing_that_leaves_a_later_row_says_so(self) -> None:
+        scenario = self.scenario("ClearTable")
+        scenario.first.begin()
+        scenario.later()
+        response = scenario.first.attempt()
+        self.assert_error(response, 409, "aborted", "rows with later timestamps remain")
+        self.assertNotIn(NEXT_CALL_TIME, response.headers)
 
     def test_a_bad_time_is_rejected(self) -> None:
         now_ms = clock.next_ms()
