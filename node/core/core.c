@@ -12,6 +12,7 @@
 #include "node/core/machine/clock.h"
 #include "node/core/machine/doubts.h"
 #include "node/core/machine/tail.h"
+#include "node/core/machine/write_ring.h"
 #include "node/core/replica/acceptor.h"
 #include "node/core/replica/collect.h"
 #include "node/core/replica/committed.h"
@@ -334,6 +335,7 @@ uint64_t core_batch_close(struct core *core)
     hints_batch_close(core);
     tasks_batch_close(core);
     ids_bound_close(core);
+    write_ring_batch_close(core);
     sessions_batch_closed(core);
     core->batch.has_writes = false;
     COLUMBA_ASSERT(core->outbox.open_row == NULL && !core->user_log.tail.is_open);

@@ -6,6 +6,7 @@
 #include "node/core/machine/answer.h"
 #include "node/core/machine/clock.h"
 #include "node/core/machine/partition.h"
+#include "node/core/machine/write_ring.h"
 #include "node/core/replica/page/dead_runs_kept.h"
 #include "node/core/replica/log/fold.h"
 #include "node/core/replica/growth.h"
@@ -253,6 +254,9 @@ static enum columba_error write_gather(struct core *core, const struct message_w
     }
     if (!rows_gather(core, write, token)) {
         return ERR_NO_MEMORY;
+    }
+    if (!write->is_repair) {
+        write_ring_add(core, token);
     }
     core->counters.replica_writes++;
     core->counters.reserve_writes += core->disk_is_full && write->reserve != RESERVE_NONE;

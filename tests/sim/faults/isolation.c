@@ -1,6 +1,7 @@
 #include "tests/sim/faults/isolation.h"
 
 #include "base/assert.h"
+#include "node/core/replica/log/fanout.h"
 #include "node/core/state.h"
 #include "ring/token.h"
 #include "tests/sim/faults/rings.h"
@@ -35,11 +36,16 @@ static void scrub_interval_set(const struct world *world, uint64_t interval_ms)
     }
 }
 
+static bool log_has_room(const struct core *core)
+{
+    return user_log_is_whole(&core->user_log) && log_tail_has_room(&core->user_log.tail, 1);
+}
+
 /* The event stays pending, because nobody reads this user's inbox. False: there is no room. */
 static bool event_plant(struct scene *scene)
 {
     struct core *core = scene->witness->core;
-    if (!user_log_is_whole(&core->user_log) || !log_tail_has_room(&core->user_log.tail, 1)) {
+    if (!log_has_room(core)) {
         return false;
     }
     scene->inbox.clustering[0]++;
@@ -117,6 +123,41 @@ static void order_run(struct scene *scene)
     }
 }
 
+/* The coordinator commits its own copy of a fan-out, and the other copies are still in its socket
+ * buffers when all replicas crash. */
+static void crash_run(struct scene *scene)
+{
+    struct core *core = scene->coordinator->core;
+    if (!log_has_room(core)) {
+        return;
+    }
+    scene->inbox.clustering[0]++;
+    struct message_fanout fanout = {.topology_version = core->cluster.topology->version,
+                                    .message = {{1}},
+                                    .kind = HAPPENED_MESSAGE,
+                                    .users = &scene->inbox.partition,
+                                    .user_count = 1};
+    memcpy(fanout.conversation.bytes, scene->inbox.clustering, ID_BYTES);
+    const uint64_t batch = core->batch.open;
+    const struct answer_to nobody = {.op = UINT64_MAX};
+    replica_fanout(core, &fanout, &nobody);
+    host_effects_drain(scene->coordinator);
+    host_turn_soon(scene->coordinator);
+    while (core->batch.durable < batch) {
+        time_pass(scene, STEP_US);
+    }
+    enum { REPLICAS = 3 };
+    struct host *const replicas[REPLICAS] = {scene->coordinator, scene->victim, scene->witness};
+    for (size_t i = 0; i < REPLICAS; i++) {
+        host_crash(replicas[i], false);
+    }
+    for (size_t i = 0; i < REPLICAS; i++) {
+        host_start(replicas[i]);
+    }
+    scrub_interval_set(scene->world, NO_SCRUB_INTERVAL_MS);
+    row_await(scene, "after a crash of all replicas");
+}
+
 static bool is_ready(const struct world *world)
 {
     for (uint16_t i = 0; i < world->plan.node_count; i++) {
@@ -148,6 +189,10 @@ void isolation_run(struct world *world, void (*run_until)(struct world *world, u
     scrub_interval_set(world, NO_SCRUB_INTERVAL_MS);
     order_run(&scene);
     time_pass(&scene, ISOLATION_US);
+    if (world->options.seed % 3 == 0) {
+        crash_run(&scene);
+        time_pass(&scene, ISOLATION_US);
+    }
     absence_run(&scene, world->options.seed % 2 == 0);
     scrub_interval_set(world, world->plan.core.scrub_interval_ms);
 }

@@ -1,7 +1,8 @@
 /*
  * A replica misses a user's event, no hint reaches it, and it must get the inbox row without a
- * scrub. First it misses one unawares, and an operator repairs it. Then it is frozen or cut off,
- * and a possible coordinator is gone when it returns.
+ * scrub. First it misses one unawares, and an operator repairs it. In some seeds, a coordinator
+ * then crashes together with its replicas. At last the replica is frozen or cut off, and a possible
+ * coordinator is gone when it returns.
  */
 #ifndef COLUMBA_SIM_ISOLATION_H
 #define COLUMBA_SIM_ISOLATION_H

@@ -424,6 +424,7 @@ static const struct message sample_messages[] = {
                      .crashed_start = 3,
                      .is_rebuilding = true,
                      .is_disabled = true,
+                     .is_full = true,
                      .holds_hints = true,
                      .doubts = TEXT("doubts"),
                      .times = TEXT("times")}},

@@ -8,6 +8,7 @@
 #include "node/core/machine/clock.h"
 #include "node/core/machine/doubts.h"
 #include "node/core/machine/mail.h"
+#include "node/core/machine/write_ring.h"
 #include "node/core/replica/compare.h"
 #include "node/core/state.h"
 #include "node/core/task/repair/mend.h"
@@ -40,7 +41,9 @@ int repair_init(struct repair *repair, struct memory *memory, const struct clust
     repair->reconcile = memory_allocate(memory, sizeof(*repair->reconcile));
     repair->scrub = scrub_create(memory, cluster);
     repair->doubts = doubts_create(memory, cluster->peer_count);
-    if (repair->reconcile == NULL || repair->scrub == NULL || repair->doubts == NULL) {
+    repair->write_ring = memory_allocate_zero(memory, sizeof(*repair->write_ring));
+    if (repair->reconcile == NULL || repair->scrub == NULL || repair->doubts == NULL ||
+        repair->write_ring == NULL) {
         return -1;
     }
     reconcile_init(repair->reconcile);
@@ -53,9 +56,11 @@ void repair_clear(struct repair *repair, struct memory *memory)
     memory_release(memory, repair->reconcile);
     scrub_destroy(repair->scrub, memory);
     memory_release(memory, repair->doubts);
+    memory_release(memory, repair->write_ring);
     repair->reconcile = NULL;
     repair->scrub = NULL;
     repair->doubts = NULL;
+    repair->write_ring = NULL;
 }
 
 static bool compares_pairs(const struct core *core)

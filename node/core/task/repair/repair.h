@@ -41,11 +41,13 @@ struct core;
 struct doubts;
 struct reconcile;
 struct scrub;
+struct write_ring;
 
 struct repair {
     bool uses_scrub;
     struct scrub *scrub;
     struct doubts *doubts;
+    struct write_ring *write_ring;
     struct repair_map map;
     struct repair_order order;
     struct reconcile *reconcile; /* the range that is being compared, if `is_comparing` */

@@ -307,20 +307,14 @@ static void clock_poll(struct core *core)
 static void save_poll(struct core *core)
 {
     struct scrub *scrub = core->repair.scrub;
-    struct doubts *doubts = core->repair.doubts;
+    const struct doubts *doubts = core->repair.doubts;
     const uint64_t age_ms = core->now_ms - MAX(scrub->saved_ms, core->started_ms);
     const uint64_t pause_ms = scrub->is_closed ? 0 : core->config.repair_pause_ms;
     bool is_due = scrub->must_save;
     is_due |= scrub->has_unsaved && age_ms >= pause_ms;
     is_due |= doubts->has_unsaved && age_ms >= MIN(pause_ms, DOUBTS_SAVE_MS);
-    if (!is_due || core->disk_is_full) {
-        return;
-    }
-    if (scrub_save(core)) {
-        scrub->saved_ms = core->now_ms;
-        scrub->must_save = false;
-        scrub->has_unsaved = false;
-        doubts->has_unsaved = false;
+    if (is_due && !core->disk_is_full) {
+        (void)scrub_save(core); /* without memory, it stays due */
     }
 }
 
@@ -415,6 +409,12 @@ bool scrub_close(struct core *core)
     struct scrub *scrub = core->repair.scrub;
     if (!is_enabled(core) || scrub->is_closed) {
         return false;
+    }
+    /* Nobody else may know of the last writes of a coordinator that has just crashed. */
+    for (uint16_t node = 0; node < core->cluster.peer_count; node++) {
+        if (core->cluster.peers[node].state != PEER_UP && !scrub->peers[node].has_stopped) {
+            doubts_add_recent(core, node);
+        }
     }
     scrub->is_closed = true;
     scrub->must_save = true;

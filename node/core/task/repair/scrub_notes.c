@@ -7,6 +7,7 @@
 #include "node/core/machine/answer.h"
 #include "node/core/machine/doubts.h"
 #include "node/core/state.h"
+#include "node/core/task/repair/scrub_row.h"
 #include "node/core/task/repair/scrub_state.h"
 
 #define DOUBT_BYTES (2 * sizeof(uint64_t))
@@ -25,6 +26,11 @@ struct sent_note {
     uint16_t node;
     uint64_t sent_ms;
     struct slice doubts;
+};
+
+struct received_note {
+    uint16_t node;
+    struct answer_to to;
 };
 
 /* ---- reading a note ---- */
@@ -137,6 +143,12 @@ static void note_apply(struct core *core, uint16_t node, const struct message_re
     if (note->crashed_start != peer->crashed_start) {
         doubts_add_recent(core, node);
     }
+    /* It had rejected writes, and its doubts about them have gone with it. */
+    if (note->crashed_start != peer->crashed_start && peer->is_full) {
+        doubts_add(core, node, 0, UINT64_MAX);
+    }
+    scrub->must_save |= peer->is_full != note->is_full;
+    peer->is_full = note->is_full;
     peer->epoch = note->epoch;
     peer->crashed_start = note->crashed_start;
     peer->is_rebuilding = note->is_rebuilding;
@@ -194,8 +206,48 @@ static struct message *note_make(struct core *core, uint16_t node)
                                      .is_rebuilding = core->is_rebuilding,
                                      .is_disabled = core->config.repair_bytes_per_s == 0,
                                      .holds_hints = holds_hints(core, node),
+                                     .is_full = core->disk_is_full,
                                      .times = writer_done(&times)};
     return message;
+}
+
+static void note_answer(struct core *core, uint16_t node, const struct answer_to *to)
+{
+    struct scrub_peer *peer = &core->repair.scrub->peers[node];
+    mail_answer(core, to, note_make(core, node));
+    peer->told_hints |= holds_hints(core, node);
+    peer->told_full |= core->disk_is_full;
+}
+
+static void doubts_committed(struct core *core, struct op *op)
+{
+    const struct received_note *received = op->request;
+    if (op->status.error == COLUMBA_OK) {
+        note_answer(core, received->node, &received->to);
+    } else {
+        core_refuse(core, received->to.connection, received->to.request_id, ERR_UNAVAILABLE, NULL);
+    }
+    op_end(core, op);
+}
+
+/* The response makes the sender forget the doubts. False: there is no room. */
+static bool doubts_commit(struct core *core, uint16_t node, const struct answer_to *to)
+{
+    COLUMBA_ASSERT(!core->disk_is_full);
+    const bool has_room = core->mode == NODE_SERVING && batch_has_room(&core->batch);
+    struct op *op = has_room ? op_begin(core) : NULL;
+    if (op == NULL) {
+        return false;
+    }
+    struct received_note *received = op_allocate(op, sizeof(*received));
+    if (received == NULL || (core->repair.doubts->has_unsaved && !scrub_save(core))) {
+        op_end(core, op);
+        return false;
+    }
+    *received = (struct received_note){.node = node, .to = *to};
+    op->request = received;
+    batch_wait_op(&core->batch, op, doubts_committed);
+    return true;
 }
 
 void scrub_note_receive(struct core *core, const struct message_repair_note *note, uint16_t node,
@@ -209,8 +261,11 @@ void scrub_note_receive(struct core *core, const struct message_repair_note *not
     } else {
         note_apply(core, node, note);
         doubts_read(core, core->cluster.self, note->doubts);
-        mail_answer(core, to, note_make(core, node));
-        core->repair.scrub->peers[node].told_hints |= holds_hints(core, node);
+        if (note->doubts.size == 0 || core->disk_is_full) {
+            note_answer(core, node, to);
+        } else if (!doubts_commit(core, node, to)) {
+            core_refuse(core, to->connection, to->request_id, ERR_OVERLOADED, NULL);
+        }
     }
 }
 
@@ -305,6 +360,7 @@ static void note_send(struct core *core, uint16_t node)
     peer->is_note_due = false;
     peer->is_note_in_flight = true;
     peer->told_hints = message->repair_note.holds_hints;
+    peer->told_full = message->repair_note.is_full;
     op->request = sent;
     op->answered = note_answered;
     op_deadline_set(core, op, DEADLINE_WRITE, note_fail);
@@ -317,6 +373,9 @@ static bool note_is_due(const struct core *core, uint16_t node)
     const struct scrub_peer *peer = &scrub->peers[node];
     if (peer->is_note_in_flight) {
         return false;
+    }
+    if (peer->told_full != core->disk_is_full) {
+        return true;
     }
     /* Peers must hear of a crash before new writes displace the last ones that they recall. */
     const bool has_crashed =

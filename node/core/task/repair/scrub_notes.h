@@ -4,7 +4,8 @@
  * note is sent after each connection and whenever its content changes. The response is a note
  * without doubts.
  *
- * The receiver does not wait for a commit. If it crashes, it doubts all its ranges anyway.
+ * The receiver commits the doubts before it responds. With a full disk it cannot, and says so. If
+ * it then crashes, its peers give it a doubt of all its ranges.
  */
 #ifndef COLUMBA_NODE_CORE_TASK_SCRUB_NOTES_H
 #define COLUMBA_NODE_CORE_TASK_SCRUB_NOTES_H

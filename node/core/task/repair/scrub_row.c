@@ -6,6 +6,7 @@
 #include "base/assert.h"
 #include "base/cursor.h"
 #include "node/core/machine/doubts.h"
+#include "node/core/machine/write_ring.h"
 #include "node/core/state.h"
 #include "node/core/task/repair/scrub_state.h"
 
@@ -16,8 +17,13 @@
 #define RANGE_BYTES ((size_t)64)
 #define PASS_BYTES ((size_t)34) /* without its cursor */
 
-enum { ROW_IS_CLEAN = 1, ROW_SYNCS_PERIODICALLY = 2, ROW_ORDER_HAS_DOUBTS = 4 };
-enum { NODE_HOLDS_HINTS = 1, NODE_WAS_UP = 2 };
+enum {
+    ROW_IS_CLEAN = 1,
+    ROW_SYNCS_PERIODICALLY = 2,
+    ROW_ORDER_HAS_DOUBTS = 4,
+    ROW_HAS_WRITE_RING = 8
+};
+enum { NODE_HOLDS_HINTS = 1, NODE_WAS_UP = 2, NODE_IS_FULL = 4 };
 
 /* ---- saving ---- */
 
@@ -66,8 +72,8 @@ static void node_write(const struct core *core, uint16_t node, struct writer *wr
     writer_id(writer, cluster_host_id(&core->cluster, node));
     writer_u64(writer, peer->epoch);
     writer_u64(writer, peer->crashed_start);
-    writer_u8(writer,
-              (uint8_t)((peer->holds_hints ? NODE_HOLDS_HINTS : 0) | (is_up ? NODE_WAS_UP : 0)));
+    writer_u8(writer, (uint8_t)((peer->holds_hints ? NODE_HOLDS_HINTS : 0) |
+                                (is_up ? NODE_WAS_UP : 0) | (peer->is_full ? NODE_IS_FULL : 0)));
     doubts_write(core, node, writer);
 }
 
@@ -99,7 +105,7 @@ static void range_write(const struct core *core, const struct scrub_range *range
 
 bool scrub_save(struct core *core)
 {
-    const struct scrub *scrub = core->repair.scrub;
+    struct scrub *scrub = core->repair.scrub;
     const size_t size = row_bytes_max(core);
     uint8_t *buffer = effects_allocate(&core->effects, size);
     if (buffer == NULL) {
@@ -110,6 +116,7 @@ bool scrub_save(struct core *core)
     writer_u64(&writer, core->config.log_incarnation);
     writer_u64(&writer, core->config.start_count);
     writer_u8(&writer, (uint8_t)((scrub->is_closed ? ROW_IS_CLEAN : 0) |
+                                 (core->format >= WRITE_RING_SINCE ? ROW_HAS_WRITE_RING : 0) |
                                  (scrub->order_has_doubts ? ROW_ORDER_HAS_DOUBTS : 0) |
                                  (scrub->syncs_periodically ? ROW_SYNCS_PERIODICALLY : 0)));
     writer_u64(&writer, core->repair.order.task);
@@ -124,7 +131,14 @@ bool scrub_save(struct core *core)
     }
     COLUMBA_ASSERT(!writer.failed);
     const struct key_bytes key = local_meta_key(ROW_NAME);
-    return batch_write(core, EFFECT_PUT, key_slice(&key), writer_done(&writer));
+    if (!batch_write(core, EFFECT_PUT, key_slice(&key), writer_done(&writer))) {
+        return false;
+    }
+    scrub->saved_ms = core->now_ms;
+    scrub->must_save = false;
+    scrub->has_unsaved = false;
+    core->repair.doubts->has_unsaved = false;
+    return true;
 }
 
 /* ---- loading ---- */
@@ -134,7 +148,8 @@ static void node_read(struct core *core, struct reader *reader)
     const struct id host = reader_id(reader);
     const uint64_t epoch = reader_u64(reader);
     const uint64_t crashed_start = reader_u64(reader);
-    const uint8_t flags = reader_u8(reader);
+    const uint8_t all_flags = reader_u8(reader);
+    const uint8_t flags = all_flags & (NODE_HOLDS_HINTS | NODE_WAS_UP);
     const uint32_t count = reader_u32(reader);
     struct reader doubts = reader_of(reader_bytes(reader, count * DOUBT_BYTES));
     const uint16_t position = topology_node_by_host(core->cluster.topology, &host);
@@ -148,6 +163,7 @@ static void node_read(struct core *core, struct reader *reader)
     struct scrub_peer *peer = &core->repair.scrub->peers[node];
     peer->epoch = epoch;
     peer->crashed_start = crashed_start;
+    peer->is_full = (all_flags & NODE_IS_FULL) != 0;
     peer->holds_hints = flags != 0; /* it may have coordinated writes while this node was down */
     while (reader_left(&doubts) > 0) {
         const uint64_t first = reader_u64(&doubts);
@@ -244,6 +260,7 @@ struct load {
     bool has_row;
     bool is_valid; /* readable, and this directory's */
     bool is_clean;
+    bool has_write_ring; /* of the last start */
     bool synced_periodically;
 };
 
@@ -269,7 +286,9 @@ static bool row_read(void *context, struct slice key, struct slice row)
         task = range_read(core, &reader) ? task : 0;
     }
     load->is_valid = reader_is_done(&reader) && incarnation == core->config.log_incarnation;
-    load->is_clean = (flags & ROW_IS_CLEAN) != 0 && start_count + 1 == core->config.start_count;
+    const bool is_of_last_start = start_count + 1 == core->config.start_count;
+    load->is_clean = (flags & ROW_IS_CLEAN) != 0 && is_of_last_start;
+    load->has_write_ring = (flags & ROW_HAS_WRITE_RING) != 0 && is_of_last_start;
     load->synced_periodically = (flags & ROW_SYNCS_PERIODICALLY) != 0;
     core->repair.scrub->order_has_doubts = (flags & ROW_ORDER_HAS_DOUBTS) != 0;
     order_resume(core, load->is_valid ? task : 0);
@@ -338,8 +357,10 @@ enum columba_error scrub_load(struct core *core, struct engine *engine, struct s
         epoch_renew(core);
         return load.has_row ? row_remove(engine, key_slice(&key)) : COLUMBA_OK;
     }
-    if (!load.is_clean) {
+    if (!load.is_clean && (!load.has_write_ring || write_ring_doubt(core, engine) != COLUMBA_OK)) {
         doubts_add(core, core->cluster.self, 0, UINT64_MAX);
     }
+    /* The row of this start vouches for its ring, and takes over the doubts of the last one. */
+    scrub->must_save |= core->format >= WRITE_RING_SINCE;
     return COLUMBA_OK;
 }

@@ -57,6 +57,7 @@ struct scrub_peer {
     bool is_rebuilding;
     bool is_disabled; /* its repair_rate is 0 */
     bool holds_hints; /* for this node, or it may */
+    bool is_full;     /* its disk, so it cannot save its doubts */
     bool has_stopped; /* gracefully */
     uint64_t seen_ms; /* when it last became unreachable; 0: not since this start */
     /* When this node last noticed that it may have missed the peer's writes and notes. 0: the peer
@@ -66,6 +67,7 @@ struct scrub_peer {
     bool is_note_due;
     bool is_note_in_flight;
     bool told_hints;
+    bool told_full;
     uint64_t doubts_due_ms;
 };
 

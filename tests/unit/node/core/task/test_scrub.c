@@ -10,6 +10,7 @@
 
 #include "base/bytes.h"
 #include "node/core/machine/doubts.h"
+#include "node/core/machine/write_ring.h"
 #include "node/core/state.h"
 #include "node/core/task/repair/scrub.h"
 #include "node/core/task/repair/scrub_pace.h"
@@ -418,6 +419,105 @@ static void a_crash_is_a_doubt_but_keeps_the_time(void **state)
     assert_int_equal(through_ms(first), before_ms);
 }
 
+static void a_crash_of_all_replicas_costs_a_comparison_of_their_last_writes(void **state)
+{
+    (void)state;
+    deaf = third;
+    lost_type = MESSAGE_WRITE;
+    const struct key_bytes key = conversation_create(first);
+    deaf = NODE_NONE;
+    for (uint16_t node = 0; node < RACE_NODES; node++) {
+        crash(node, (struct scrub_start){0});
+    }
+    assert_false(has(third, key));
+    run(10 * DELAY_MS);
+    assert_true(has(third, key));
+    assert_in_range(race_looked(world) - STORED, 1, 200);
+}
+
+static void a_crash_before_the_upgrade_is_finalized_doubts_everything(void **state)
+{
+    (void)state;
+    core_format_set(core_of(first), WRITE_RING_SINCE - 1);
+    core_of(first)->repair.scrub->must_save = true;
+    run(DELAY_MS);
+    rows_store(first, 5, 1);
+    crash(first, (struct scrub_start){0});
+    run(10 * DELAY_MS);
+    assert_true(has(third, key_of(5)));
+}
+
+static bool is_doubted(uint16_t node, uint64_t doubted)
+{
+    const struct token_spans *spans = &core_of(node)->repair.doubts->spans;
+    const uint32_t index = token_spans_find(spans, core_of(node)->cluster.self, doubted);
+    return index < spans->count && spans->all[index].first <= doubted;
+}
+
+static void the_ring_keeps_the_newest_tokens(void **state)
+{
+    (void)state;
+    const uint64_t batches[] = {1, WRITE_RING_ROW_TOKENS, 2 * WRITE_RING_TOKENS + 5, 100};
+    uint64_t count = 0;
+    for (size_t i = 0; i < sizeof(batches) / sizeof(*batches); i++) {
+        for (uint64_t left = batches[i]; left > 0; left--) {
+            count++;
+            write_ring_add(core_of(first), 2 * count);
+        }
+        core_of(first)->repair.scrub->must_save = true;
+        run(DELAY_MS);
+    }
+    crash(first, (struct scrub_start){0});
+    for (uint64_t age = 0; age < WRITE_RING_TOKENS - WRITE_RING_ROW_TOKENS; age++) {
+        assert_true(is_doubted(first, 2 * (count - age)));
+    }
+    assert_false(is_doubted(first, 2 * (count - WRITE_RING_TOKENS)));
+    assert_false(is_doubted(first, 2 * count - 1));
+}
+
+static void a_doubt_that_was_handed_over_survives_a_crash(void **state)
+{
+    (void)state;
+    rows_store(second, 5, 1);
+    doubts_add(core_of(first), third, token, token);
+    for (unsigned i = 0; !is_doubted(third, token); i++) {
+        assert_in_range(i, 0, 1000);
+        run(STEP_MS);
+    }
+    assert_int_equal(core_of(first)->repair.doubts->spans.count, 0);
+    crash(third, (struct scrub_start){0});
+    run(10 * DELAY_MS);
+    assert_true(has(third, key_of(5)));
+}
+
+static void a_crash_with_a_full_disk_doubts_everything(void **state)
+{
+    (void)state;
+    race_step(world, third, &(struct event){.type = EVENT_DISK, .disk.is_full = true});
+    run(3 * DELAY_MS);
+    rows_store(second, 5, 1);
+    doubts_add(core_of(third), third, token, token);
+    for (uint16_t node = 0; node < RACE_NODES; node++) {
+        crash(node, (struct scrub_start){0});
+    }
+    run(10 * DELAY_MS);
+    assert_true(has(third, key_of(5)));
+}
+
+static void a_graceful_restart_keeps_the_last_writes_of_a_lost_coordinator(void **state)
+{
+    (void)state;
+    deaf = third;
+    lost_type = MESSAGE_WRITE;
+    const struct key_bytes key = conversation_create(first);
+    deaf = NODE_NONE;
+    reachable_set(first, false);
+    restart(second, (struct scrub_start){0});
+    reachable_set(first, false);
+    run(6 * DELAY_MS);
+    assert_true(has(third, key));
+}
+
 static void a_dropped_hint_costs_a_comparison_of_its_partition(void **state)
 {
     (void)state;
@@ -611,6 +711,12 @@ int main(void)
         TEST(a_rebuilding_node_discards_its_saved_times, scrubbed),
         TEST(a_wrong_clock_voids_the_saved_time, scrubbed),
         TEST(a_crash_is_a_doubt_but_keeps_the_time, scrubbed),
+        TEST(a_crash_of_all_replicas_costs_a_comparison_of_their_last_writes, scrubbed),
+        TEST(a_crash_before_the_upgrade_is_finalized_doubts_everything, scrubbed),
+        TEST(the_ring_keeps_the_newest_tokens, scrubbed),
+        TEST(a_doubt_that_was_handed_over_survives_a_crash, scrubbed),
+        TEST(a_crash_with_a_full_disk_doubts_everything, scrubbed),
+        TEST(a_graceful_restart_keeps_the_last_writes_of_a_lost_coordinator, scrubbed),
         TEST(a_dropped_hint_costs_a_comparison_of_its_partition, scrubbed),
         TEST(the_last_writes_of_a_lost_coordinator_are_compared, scrubbed),
         TEST(hints_on_a_lost_node_are_replaced_by_a_comparison, scrubbed),
