@@ -218,8 +218,7 @@ static void plan_repair(struct world *world)
         world->plan.rebuild_kind = (enum rebuild_kind)random_under(&world->random, REBUILD_KINDS);
         world->plan.doubles = (uint32_t)random_under(&world->random, DOUBLES_MAX_PERMILLE);
     }
-    /* A backup from before what may have been collected is refused (node/shell/backup/restore.c).
-     */
+    /* A backup from before what may have been collected is refused (restore_choice.c). */
     if (world->plan.has_rebuild && world->plan.rebuild_kind == REBUILD_RESTORED) {
         config->records_kept_ms +=
             2 * (2 * world->plan.faults_us + SETTLE_MAX_US) / MICROSECONDS_PER_MS;
