@@ -16,6 +16,7 @@ static const uint8_t slowdown_max[BACKGROUND_TASKS] = {
     [BACKGROUND_LATE_REPAIR] = 16,
     /* Any slower, and the ranges of a busy cluster would grow faster than they are copied. */
     [BACKGROUND_AWAITED_REPAIR] = 4,
+    /* It too has a second floor, which follows the size of the stream (stream_pace.c). */
     [BACKGROUND_STREAMING] = 16,
     [BACKGROUND_CLEANUP] = 8,
     /* At the default rate, these still cover 700 GB a day. */

@@ -132,7 +132,7 @@
     X(BYTES, disk_reserve_bytes, "disk_reserve", "0", 0, 1024 * CONFIG_GIB, "",                     \
       "Free space below which the node rejects writes but still serves reads. 0: 5% of the disk, at most 1 GiB. It is never less than four memtables, which the store needs to reopen.") \
     X(BYTES, stream_bytes_per_s, "stream_rate", "0", 0, 64 * CONFIG_GIB, "",                        \
-      "Most bytes per second that a node receives when it joins, gains ranges or rebuilds. While clients are delayed, it slows to a sixteenth of this. 0: 16 times `repair_rate`, or 256 MiB if repair is disabled.") \
+      "Most bytes per second that a node receives when it joins, gains ranges or rebuilds. While clients are delayed, it slows to a sixteenth of this, unless the transfer would then take more than about a day. 0: 16 times `repair_rate`, or 256 MiB if repair is disabled.") \
     X(BYTES, fingerprint_bytes_per_s, "fingerprint_rate", "32MiB", 0, 64 * CONFIG_GIB, "",          \
       "Bytes per second that a node reads to compute fingerprints of conversations. With them, a quorum read needs the disk of only one replica. The node scans up to 16 GiB after each start, once reads begin to miss the history cache. Without that cache, fingerprints are not used. 0: disabled.") \
     X(BYTES, repair_bytes_per_s, "repair_rate", "16MiB", 0, 64 * CONFIG_GIB, "",                     \

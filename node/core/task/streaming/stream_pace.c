@@ -21,6 +21,10 @@
 #define LATE_MAX_MS 4U
 /* A delay that lasts this long at the smallest window is a longer route, and no queue. */
 #define REMEASURE_MS 60000U
+/* At its floor, a stream takes about this long, whatever its size. */
+#define STREAM_MAX_S 86400U
+/* One large partition must not pass for the density of the whole ring. */
+#define SAMPLE_MIN_SEGMENTS (CHANGES_PIECES / 64U)
 
 static void distances_forget(struct stream_pace *pace, uint64_t now_ms)
 {
@@ -30,7 +34,7 @@ static void distances_forget(struct stream_pace *pace, uint64_t now_ms)
 
 void stream_pace_init(struct stream_pace *pace, uint64_t now_ms)
 {
-    *pace = (struct stream_pace){.window = STREAM_WINDOW_MIN};
+    *pace = (struct stream_pace){.window = STREAM_WINDOW_MIN, .first_segment = CHANGES_PIECES};
     distances_forget(pace, now_ms);
 }
 
@@ -38,6 +42,25 @@ uint32_t stream_pace_requests_max(const struct stream_pace *pace)
 {
     COLUMBA_ASSERT(pace->window >= STREAM_WINDOW_MIN);
     return (pace->window - COMMITTING_CHUNKS) / 2;
+}
+
+void stream_pace_advance(struct stream_pace *pace, uint64_t token, uint64_t bytes)
+{
+    const uint32_t segment = piece_of(token);
+    pace->received_bytes += bytes;
+    pace->first_segment = MIN(pace->first_segment, segment);
+    pace->last_segment = MAX(pace->last_segment, segment);
+}
+
+static uint64_t rate_floor(const struct stream_pace *pace)
+{
+    if (pace->received_bytes == 0) {
+        return 0;
+    }
+    COLUMBA_ASSERT(pace->first_segment <= pace->last_segment);
+    const uint32_t spanned = pace->last_segment - pace->first_segment + 1;
+    const uint64_t segment_bytes = pace->received_bytes / MAX(spanned, SAMPLE_MIN_SEGMENTS);
+    return segment_bytes * CHANGES_PIECES / STREAM_MAX_S;
 }
 
 uint64_t stream_pace_bytes_per_s(const struct core *core)
@@ -50,7 +73,10 @@ uint64_t stream_pace_bytes_per_s(const struct core *core)
     if (highest == 0) {
         highest = UNREPAIRED_BYTES_PER_S;
     }
-    return background_rate(core, BACKGROUND_STREAMING, highest);
+    const uint64_t lowest = rate_floor(&core->streaming.pace);
+    const uint64_t rate = background_rate(core, BACKGROUND_STREAMING, highest);
+    COLUMBA_ASSERT(rate > 0);
+    return MAX(rate, MIN(lowest, highest));
 }
 
 uint64_t stream_pace_due_ms(const struct stream_pace *pace)

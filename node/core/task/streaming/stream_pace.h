@@ -1,7 +1,9 @@
 /*
  * How fast a node streams. Nothing else in streaming.h decides that.
  *
- * The rate is the share of `stream_rate` that clients leave (machine/background.h).
+ * The rate is the share of `stream_rate` that clients leave (machine/background.h). It has a floor
+ * at which all data arrives in about a day. No source tells how much that is, so the node projects
+ * it from the bytes that have arrived, and from the share of the ring that they span.
  *
  * The window is the number of chunks in flight. It hides the round trip to distant sources, and
  * keeps chunks from piling up in front of a narrow link or a slow disk. It grows after a calm
@@ -25,6 +27,9 @@ struct stream_pace {
     uint32_t round_chunks;
     uint32_t round_queued;
     uint32_t chunk_bytes; /* of the last chunk: the estimate for the next */
+    uint64_t received_bytes;
+    uint32_t first_segment; /* the lowest and the highest in which a chunk has ended */
+    uint32_t last_segment;
     uint64_t due_us;
     uint64_t calm_ms;                /* when the last calm round ended */
     uint32_t shortest_ms[NODES_MAX]; /* by handle */
@@ -42,6 +47,8 @@ uint32_t stream_pace_request(struct stream_pace *pace, const struct core *core);
 /* Replaces that estimate with the chunk's size. */
 void stream_pace_receive(struct stream_pace *pace, const struct core *core, uint32_t estimate_bytes,
                          uint32_t bytes);
+/* Counts a chunk that ends at this token towards the floor. */
+void stream_pace_advance(struct stream_pace *pace, uint64_t token, uint64_t bytes);
 /* Records a node's response time, and returns how much of it was spent in queues. */
 uint32_t stream_pace_delay_ms(struct stream_pace *pace, uint16_t node, uint64_t response_ms);
 void stream_pace_finish(struct stream_pace *pace, const struct core_config *config, uint64_t now_ms,

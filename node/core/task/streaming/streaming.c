@@ -117,6 +117,7 @@ static void chunk_came(struct core *core, struct span *span, const struct chunk 
     core->counters.bytes_streamed += chunk->rows.size;
     stream_pace_receive(&streaming->pace, core, span->estimate_bytes, (uint32_t)chunk->rows.size);
     span_receive(&streaming->spans, span, end, chunk->stop.size > 0);
+    stream_pace_advance(&streaming->pace, span_last(span), chunk->rows.size);
     streaming->received_token = MAX(streaming->received_token, span_last(span));
 }
 

@@ -901,6 +901,49 @@ static void it_reaches_its_rate_and_yields_while_clients_are_delayed(void **stat
     assert_in_range(bytes_per_s(2), 2 * rate * 95 / 100, 2 * rate * 105 / 100);
 }
 
+#define DAY_S UINT64_C(86400)
+
+static void a_large_stream_keeps_the_rate_that_ends_it_in_a_day(void **state)
+{
+    (void)state;
+    const uint64_t rate = 160000;
+    struct core *core = race_core(world, LOST);
+    struct stream_pace *pace = &core->streaming.pace;
+    others_have_many();
+    core->config.stream_bytes_per_s = rate;
+    delayed_windows = BACKGROUND_HALVINGS_MAX;
+    rows_await(100, 2);
+    assert_int_equal(pace->received_bytes, counted().bytes_streamed);
+    assert_int_equal(stream_pace_bytes_per_s(core), rate / 16);
+    /* Half the rate for a day, if the whole ring is like this. */
+    stream_pace_advance(pace, 0, rate / 2 * DAY_S);
+    stream_pace_advance(pace, UINT64_MAX, 0);
+    assert_in_range(bytes_per_s(2), rate / 2 * 95 / 100, rate / 2 * 105 / 100);
+    delayed_windows = 0;
+}
+
+static void the_floor_is_projected_from_the_share_of_the_ring_that_has_arrived(void **state)
+{
+    (void)state;
+    const uint64_t quarter = UINT64_C(1) << 62;
+    const uint64_t day_bytes = DAY_S * MIB; /* at 1 MiB/s */
+    struct core *core = race_core(world, LOST);
+    struct stream_pace *pace = &core->streaming.pace;
+    core->config.stream_bytes_per_s = UINT64_C(256) * MIB;
+    congestion_set(core, BACKGROUND_HALVINGS_MAX);
+    stream_pace_init(pace, core->now_ms);
+    /* It resumes in the middle, with one large partition. That counts as a 64th of the ring. */
+    stream_pace_advance(pace, 2 * quarter, day_bytes);
+    assert_int_equal(stream_pace_bytes_per_s(core), 64 * MIB);
+    stream_pace_advance(pace, 3 * quarter - 1, 0);
+    assert_int_equal(stream_pace_bytes_per_s(core), 16 * MIB);
+    /* Chunks arrive in any order. */
+    stream_pace_advance(pace, 2 * quarter + quarter / 2, 9 * day_bytes);
+    assert_int_equal(stream_pace_bytes_per_s(core), 40 * MIB);
+    core->config.stream_bytes_per_s = UINT64_C(30) * MIB;
+    assert_int_equal(stream_pace_bytes_per_s(core), 30 * MIB);
+}
+
 static void a_longer_route_counts_as_a_queue_only_for_a_minute(void **state)
 {
     (void)state;
@@ -1107,6 +1150,8 @@ int main(int argc, char **argv)
         TEST(a_round_trip_to_distant_sources_brings_many_chunks),
         TEST(a_node_with_little_memory_has_few_chunks_in_flight),
         TEST(it_reaches_its_rate_and_yields_while_clients_are_delayed),
+        TEST(a_large_stream_keeps_the_rate_that_ends_it_in_a_day),
+        TEST(the_floor_is_projected_from_the_share_of_the_ring_that_has_arrived),
         TEST(a_longer_route_counts_as_a_queue_only_for_a_minute),
         TEST(a_restart_repeats_only_what_was_in_flight),
         TEST(a_replacement_resumes_too),
