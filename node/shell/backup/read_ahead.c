@@ -72,11 +72,14 @@ static struct read_window *window_get(struct read_ahead *reader, const struct re
 {
     struct read_window *window = window_find(reader, file->id, offset);
     uint64_t sequence_begin = offset;
+    uint8_t *used = NULL; /* the kernel would have to clear the pages of a new buffer */
     if (window != NULL) {
         if (offset < window->offset + window->size) {
             return window;
         }
         sequence_begin = window->sequence_begin;
+        used = window->bytes;
+        window->bytes = NULL;
         window_clear(reader, window);
     }
     size = MAX(size, (offset - sequence_begin) / 2);
@@ -84,8 +87,12 @@ static struct read_window *window_get(struct read_ahead *reader, const struct re
     size = MIN(size, file->bytes - offset);
     COLUMBA_ASSERT(size > 0);
     window = window_reserve(reader, size);
-    uint8_t *bytes = malloc(size);
-    if (bytes == NULL || !destination_read(&reader->s3, file->path, offset, size, bytes)) {
+    uint8_t *bytes = realloc(used, size);
+    if (bytes == NULL) {
+        free(used);
+        return NULL;
+    }
+    if (!destination_read(&reader->s3, file->path, offset, size, bytes)) {
         free(bytes);
         return NULL;
     }

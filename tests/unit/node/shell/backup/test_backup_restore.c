@@ -656,7 +656,7 @@ static void a_ring_that_only_a_manifest_knows_is_not_passed_over(void **state)
     config_make(&data.config, "new", "a", ONE);
     asked = (struct restore_options){
         .config = &data.config, .backup = strdupa(at("root")), .log = heard_log()};
-    for (unsigned k = 1; fault_is_due("malloc", k, ENOMEM); k++) {
+    for (unsigned k = 1; fault_is_due("malloc realloc", k, ENOMEM); k++) {
         const enum columba_error error = restore_run(&asked, text);
         fault_end();
         assert_like(error == COLUMBA_OK ? file_text("new/node.json") : text,
