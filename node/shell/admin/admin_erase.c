@@ -61,16 +61,16 @@ static void batch_poll(struct node *node, struct erase_batch *batch)
 {
     struct erase_finish *finish = &node->erase.batch;
     const uint32_t compacted_count = atomic_load(&finish->compacted_count);
-    if (batch->compaction == COMPACTION_RUNNING && batch->compacted_count != compacted_count) {
+    if (batch->state == BATCH_COMPACTING && batch->compacted_count != compacted_count) {
         batch->compacted_count = compacted_count;
         batch->save_due_ms = 0;
     }
-    if (batch->compaction != COMPACTION_DUE ||
+    if (batch->state != BATCH_COMPACTION_DUE ||
         !finish_prepare(node, finish, &batch->pass, batch->compacted_count)) {
         return;
     }
     if (job_start(node, TASK_ERASE_BATCH, batch_finish, batch, NULL, batch_finished) != NULL) {
-        batch->compaction = COMPACTION_RUNNING;
+        erase_batch_compacting(node->core);
     }
 }
 
@@ -85,7 +85,7 @@ void erase_poll(struct node *node)
         return;
     }
     if (job_start(node, TASK_ERASE, task_finish, erase, NULL, NULL) != NULL) {
-        erase->state = ERASE_COMPACTING;
+        erase_compacting(node->core);
     }
 }
 

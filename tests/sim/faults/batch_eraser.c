@@ -177,8 +177,8 @@ static bool shell_play(struct batch_eraser *eraser, struct host *host)
         return false;
     }
     batch->paused_until_ms = is_held_back(eraser, host, batch) ? UINT64_MAX : 0;
-    if (batch->compaction == COMPACTION_DUE) {
-        batch->compaction = COMPACTION_RUNNING;
+    if (batch->state == BATCH_COMPACTION_DUE) {
+        erase_batch_compacting(host->core);
         erase_batch_compacted(host->core, COLUMBA_OK);
     }
     for (uint32_t i = 0; i < erase->request_count; i++) {
@@ -190,7 +190,7 @@ static bool shell_play(struct batch_eraser *eraser, struct host *host)
             erase_request_release(request);
         }
     }
-    return erase->request_count == 0 && !batch->is_current;
+    return erase->request_count == 0 && batch->state == BATCH_WAITING;
 }
 
 static bool host_takes_part(const struct host *host)

@@ -6,6 +6,7 @@
 #include <sys/param.h>
 
 #include "base/assert.h"
+#include "base/sm.h"
 #include "node/core/machine/keyspace_tokens.h"
 #include "node/core/state.h"
 #include "node/core/task/cleanup/erase_batch.h"
@@ -15,17 +16,24 @@
 #define ERASE_ROW_BYTES (34u + 8u * ERASE_COUNT_KINDS)
 #define SAVE_INTERVAL_MS 1000u
 
+/* The shell ends a swept task, so the state stays until the next one starts. */
+static const uint16_t erase_moves[] = {
+    [ERASE_IDLE] = SM_TO(ERASE_SWEEPING) | SM_TO(ERASE_IDLE),
+    [ERASE_SWEEPING] = SM_TO(ERASE_SWEPT) | SM_TO(ERASE_SWEEPING) | SM_TO(ERASE_IDLE),
+    [ERASE_SWEPT] = SM_TO(ERASE_COMPACTING) | SM_TO(ERASE_SWEEPING),
+    [ERASE_COMPACTING] = SM_TO(ERASE_SWEEPING),
+};
+
 static void pass_restart(struct erase *erase)
 {
-    erase->pass.state = PASS_NEW;
-    erase->pass.token = token_keyspace_first(id_keyspace(&erase->order.subject));
+    erase_pass_restart(&erase->pass, token_keyspace_first(id_keyspace(&erase->order.subject)));
     erase->pass.sweep.has_found = false;
 }
 
 static void order_set(struct erase *erase, uint64_t task, const struct erasure *order)
 {
     COLUMBA_ASSERT(!erase->pass.sweep.is_busy);
-    erase->state = ERASE_SWEEPING;
+    sm_move(&erase->state, erase_moves, ERASE_SWEEPING);
     erase->task = task;
     erase->order = *order;
     erase->is_marked = false;
@@ -61,7 +69,7 @@ static void task_stop(struct core *core, enum columba_error error, const char *t
 {
     COLUMBA_ASSERT(error != COLUMBA_OK && core->erase.state < ERASE_SWEPT); /* else the shell's */
     task_end(&core->tasks, task_running(&core->tasks, TASK_ERASE), core->unix_ms, error, text);
-    core->erase.state = ERASE_IDLE;
+    sm_move(&core->erase.state, erase_moves, ERASE_IDLE);
 }
 
 /* A resumed pass never counts as the clean one, so a whole pass finds what to compact. */
@@ -114,7 +122,7 @@ static void step_begin(struct core *core, struct op *op, struct task *task)
         /* Cleanup may drop a table of tombstones, and compaction would then keep the text. */
         erase_op_end(core, op, sweep, ERR_OVERLOADED);
     } else {
-        erase->state = sweep->has_found ? ERASE_SWEEPING : ERASE_SWEPT;
+        sm_move(&erase->state, erase_moves, sweep->has_found ? ERASE_SWEEPING : ERASE_SWEPT);
         pass_restart(erase);
         progress_save(core);
         erase_op_end(core, op, sweep, COLUMBA_OK);
@@ -182,6 +190,11 @@ struct task *erase_start(struct core *core, const struct erasure *order)
         order_set(&core->erase, task->id, order);
     }
     return task;
+}
+
+void erase_compacting(struct core *core)
+{
+    sm_move(&core->erase.state, erase_moves, ERASE_COMPACTING);
 }
 
 struct erase *erase_of(struct core *core)

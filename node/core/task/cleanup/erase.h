@@ -24,11 +24,11 @@ enum erase_state {
     ERASE_IDLE,
     ERASE_SWEEPING,
     ERASE_SWEPT,
-    ERASE_COMPACTING, /* set by the shell */
+    ERASE_COMPACTING,
 };
 
 struct erase {
-    enum erase_state state;
+    uint8_t state; /* enum erase_state */
     uint64_t task; /* whose order and counts these are */
     struct erasure order;
     struct erase_pass pass;
@@ -43,6 +43,8 @@ struct erase {
 /* Returns the running task if it has the same order. NULL: another erasure is running, or too many
  * tasks. */
 struct task *erase_start(struct core *core, const struct erasure *order);
+/* The shell has started the job that ERASE_SWEPT asks for. */
+void erase_compacting(struct core *core);
 struct erase *erase_of(struct core *core);
 
 /* These also serve the batch and the requests. */

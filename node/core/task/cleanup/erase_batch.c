@@ -4,6 +4,7 @@
 #include <xxhash.h>
 
 #include "base/assert.h"
+#include "base/sm.h"
 #include "base/sort.h"
 #include "node/core/coordinator/read/read.h"
 #include "node/core/state.h"
@@ -19,11 +20,35 @@
  */
 #define DIRTY_ROUNDS_MAX 3U
 
+static const uint16_t phase_moves[] = {
+    [PHASE_IDLE] = SM_TO(PHASE_DRAIN),
+    [PHASE_DRAIN] = SM_TO(PHASE_SWEEP) | SM_TO(PHASE_DRAIN),
+    [PHASE_SWEEP] = SM_TO(PHASE_COMPACT) | SM_TO(PHASE_DRAIN),
+    [PHASE_COMPACT] = SM_TO(PHASE_IDLE),
+};
+
+/* A new stage leads back to BATCH_WAITING, except while the shell has the pass. */
+static const uint16_t batch_moves[] = {
+    [BATCH_WAITING] = SM_TO(BATCH_PREPARING) | SM_TO(BATCH_WAITING),
+    [BATCH_PREPARING] = SM_TO(BATCH_DRAINING) | SM_TO(BATCH_SWEEPING) | SM_TO(BATCH_WAITING),
+    [BATCH_DRAINING] = SM_TO(BATCH_REPORTING) | SM_TO(BATCH_WAITING),
+    [BATCH_SWEEPING] = SM_TO(BATCH_COMPACTION_DUE) | SM_TO(BATCH_REPORTING) | SM_TO(BATCH_WAITING),
+    [BATCH_COMPACTION_DUE] = SM_TO(BATCH_COMPACTING),
+    [BATCH_COMPACTING] = SM_TO(BATCH_REPORTING) | SM_TO(BATCH_PREPARING),
+    [BATCH_REPORTING] = SM_TO(BATCH_REPORTED) | SM_TO(BATCH_WAITING),
+    [BATCH_REPORTED] = SM_TO(BATCH_WAITING),
+};
+
 struct tally {
     struct id after;
     uint32_t count;
     bool has_found;
 };
+
+static void batch_move(struct erase_batch *batch, enum batch_state state)
+{
+    sm_move(&batch->state, batch_moves, state);
+}
 
 static void step_end(struct core *core, struct op *op, enum columba_error error)
 {
@@ -57,7 +82,7 @@ static struct erase_stage round_next(const struct core *core, struct erase_stage
 {
     stage.round++;
     stage.ring = ring_hash(core->cluster.topology);
-    stage.phase = PHASE_DRAIN;
+    sm_move(&stage.phase, phase_moves, PHASE_DRAIN);
     return stage;
 }
 
@@ -67,20 +92,21 @@ static struct erase_stage stage_next(const struct core *core, struct erase_stage
     COLUMBA_ASSERT(stage.phase != PHASE_IDLE);
     const bool is_dirty = stage.phase == PHASE_SWEEP && has_found;
     if (stage.phase == PHASE_COMPACT) {
-        return (struct erase_stage){.batch = stage.batch + 1};
+        sm_move(&stage.phase, phase_moves, PHASE_IDLE);
+        return (struct erase_stage){.batch = stage.batch + 1, .phase = stage.phase};
     }
     if (is_dirty && stage.dirty_count + 1U < DIRTY_ROUNDS_MAX) {
         stage.dirty_count++;
         return round_next(core, stage);
     }
-    stage.phase++;
+    sm_move(&stage.phase, phase_moves, stage.phase + 1U);
     return stage;
 }
 
 static void stage_written(struct core *core, struct op *op)
 {
     core->erase.batch->poll_due_ms = 0;
-    core->erase.batch->is_current = false;
+    batch_move(core->erase.batch, BATCH_WAITING);
     step_end(core, op, op->status.error);
 }
 
@@ -100,7 +126,7 @@ static void head_adopt(struct core *core, struct erase_batch *batch, const struc
         subjects_clear(core, batch);
     }
     if (!erase_stage_equal(&head->stage, &batch->head.stage)) {
-        batch->is_reported = false;
+        batch_move(batch, BATCH_WAITING);
         batch->drain = (struct erase_drain){0};
         batch->poll_interval_ms = POLL_MIN_MS;
     }
@@ -138,9 +164,11 @@ static void head_received(struct core *core, struct op *op)
         erasure_stage_write(core, op, &next, stage_written);
         return;
     }
-    batch->is_current = head.stage.phase != PHASE_IDLE;
+    if (batch->state == BATCH_WAITING && head.stage.phase != PHASE_IDLE) {
+        batch_move(batch, BATCH_PREPARING);
+    }
     struct task *task = task_running(&core->tasks, TASK_ERASE_BATCH);
-    if (task != NULL && !batch->is_current) {
+    if (task != NULL && batch->state == BATCH_WAITING) {
         task_end(&core->tasks, task, core->unix_ms, COLUMBA_OK, NULL);
     }
     step_end(core, op, COLUMBA_OK);
@@ -230,7 +258,7 @@ static void reports_received(struct core *core, struct op *op)
         const struct erase_stage next = stage_next(core, batch->head.stage, tally->has_found);
         erasure_stage_write(core, op, &next, stage_written);
     } else {
-        batch->is_reported = true;
+        batch_move(batch, BATCH_REPORTED);
         step_end(core, op, COLUMBA_OK);
     }
 }
@@ -265,10 +293,9 @@ static void round_follow(struct erase_batch *batch)
         memset(batch->pass.sweep.counts, 0, sizeof(batch->pass.sweep.counts));
     }
     batch->round = round;
-    batch->pass.state = PASS_NEW;
-    batch->pass.token = 0;
+    erase_pass_restart(&batch->pass, 0);
     batch->pass.sweep.has_found = batch->head.stage.phase != PHASE_DRAIN;
-    batch->compaction = COMPACTION_NONE;
+    batch->is_compacted = false;
     batch->compacted_count = 0;
     batch->save_due_ms = 0;
 }
@@ -276,7 +303,7 @@ static void round_follow(struct erase_batch *batch)
 static void task_update(struct core *core, const struct erase_batch *batch)
 {
     struct task *task = task_running(&core->tasks, TASK_ERASE_BATCH);
-    if (task == NULL && batch->compaction != COMPACTION_DONE) {
+    if (task == NULL && !batch->is_compacted) {
         task = task_begin(&core->tasks, TASK_ERASE_BATCH, core->unix_ms);
     }
     if (task != NULL) {
@@ -284,18 +311,41 @@ static void task_update(struct core *core, const struct erase_batch *batch)
     }
 }
 
+static void prepare_step(struct core *core, struct op *op, struct erase_batch *batch)
+{
+    const struct erase_stage *stage = &batch->head.stage;
+    if (stage->phase != PHASE_DRAIN && !batch->has_subjects) {
+        erasure_entries_read(core, op, stage->batch, &batch->last_entry, entries_received);
+        return;
+    }
+    batch_move(batch, stage->phase == PHASE_DRAIN ? BATCH_DRAINING : BATCH_SWEEPING);
+    step_end(core, op, COLUMBA_OK);
+}
+
 static void drain_step(struct core *core, struct op *op, struct erase_batch *batch)
 {
-    if (erase_drain_poll(core, &batch->drain)) {
-        report_write(core, op, batch);
+    const bool is_drained = erase_drain_poll(core, &batch->drain);
+    step_end(core, op, COLUMBA_OK);
+    if (is_drained) {
+        batch_move(batch, BATCH_REPORTING);
     } else {
-        step_end(core, op, COLUMBA_OK);
         batch->pass.sweep.due_ms += POLL_MIN_MS;
     }
 }
 
+static enum batch_state state_after_pass(const struct erase_batch *batch)
+{
+    const bool needs_compaction = batch->head.stage.phase == PHASE_COMPACT && !batch->is_compacted;
+    return needs_compaction ? BATCH_COMPACTION_DUE : BATCH_REPORTING;
+}
+
 static void pass_step(struct core *core, struct op *op, struct erase_batch *batch)
 {
+    if (batch->pass.state == PASS_DONE) {
+        batch_move(batch, state_after_pass(batch));
+        step_end(core, op, COLUMBA_OK);
+        return;
+    }
     erase_pass_step(core, op, &batch->pass);
     const uint64_t due_ms = batch->pass.state == PASS_DONE ? 0 : core->now_ms + SAVE_INTERVAL_MS;
     batch->save_due_ms = MIN(batch->save_due_ms, due_ms);
@@ -303,35 +353,32 @@ static void pass_step(struct core *core, struct op *op, struct erase_batch *batc
 
 static void stage_step(struct core *core, struct op *op, struct erase_batch *batch)
 {
-    const struct erase_stage *stage = &batch->head.stage;
-    COLUMBA_ASSERT(batch->is_current && stage->phase != PHASE_IDLE);
+    COLUMBA_ASSERT(batch->head.stage.phase != PHASE_IDLE);
     round_follow(batch);
     task_update(core, batch);
     if (core->now_ms >= batch->save_due_ms ||
         batch->pass.sweep.has_found != batch->is_finding_saved) {
         erase_progress_save(core, op);
-    } else if (stage->phase == PHASE_DRAIN) {
+    } else if (batch->state == BATCH_PREPARING) {
+        prepare_step(core, op, batch);
+    } else if (batch->state == BATCH_DRAINING) {
         drain_step(core, op, batch);
-    } else if (!batch->has_subjects) {
-        erasure_entries_read(core, op, stage->batch, &batch->last_entry, entries_received);
-    } else if (batch->pass.state != PASS_DONE) {
+    } else if (batch->state == BATCH_SWEEPING) {
         pass_step(core, op, batch);
-    } else if (stage->phase == PHASE_COMPACT && batch->compaction == COMPACTION_NONE) {
-        batch->compaction = COMPACTION_DUE;
-        step_end(core, op, COLUMBA_OK);
     } else {
+        COLUMBA_ASSERT(batch->state == BATCH_REPORTING);
         report_write(core, op, batch);
     }
 }
 
 static bool is_with_shell(const struct erase_batch *batch)
 {
-    return batch->compaction == COMPACTION_DUE || batch->compaction == COMPACTION_RUNNING;
+    return batch->state == BATCH_COMPACTION_DUE || batch->state == BATCH_COMPACTING;
 }
 
 static bool has_work(const struct erase_batch *batch)
 {
-    return batch->is_current && !batch->is_reported;
+    return batch->state != BATCH_WAITING && batch->state != BATCH_REPORTED;
 }
 
 uint64_t erase_batch_due_ms(const struct core *core)
@@ -415,10 +462,10 @@ const char *erase_batch_awaited(const struct core *core)
     if (!erasure_queue_has_quorum(core)) {
         return "a quorum of the erasure queue's replicas";
     }
-    if (batch->is_reported) {
+    if (batch->state == BATCH_REPORTED) {
         return "the other nodes to finish this stage";
     }
-    if (batch->head.stage.phase != PHASE_DRAIN) {
+    if (batch->state != BATCH_DRAINING) {
         return NULL;
     }
     if (batch->drain.state != AWAIT_HINTS) {
@@ -450,11 +497,17 @@ struct erase_batch *erase_batch_configure(struct core *core, uint64_t delay_ms,
     return batch;
 }
 
+void erase_batch_compacting(struct core *core)
+{
+    batch_move(core->erase.batch, BATCH_COMPACTING);
+}
+
 void erase_batch_compacted(struct core *core, enum columba_error error)
 {
     struct erase_batch *batch = core->erase.batch;
-    COLUMBA_ASSERT(batch->compaction == COMPACTION_RUNNING);
-    batch->compaction = error == COLUMBA_OK ? COMPACTION_DONE : COMPACTION_NONE;
+    COLUMBA_ASSERT(batch->state == BATCH_COMPACTING);
+    batch->is_compacted = error == COLUMBA_OK;
+    batch_move(batch, batch->is_compacted ? BATCH_REPORTING : BATCH_PREPARING);
     batch->paused_until_ms = error == COLUMBA_OK ? 0 : core->now_ms + FAILED_PAUSE_MS;
     batch->save_due_ms = 0;
 }

@@ -18,13 +18,23 @@
 #include "node/core/task/cleanup/erase_pass.h"
 #include "node/core/task/cleanup/erasure_queue.h"
 
-enum batch_compaction { COMPACTION_NONE, COMPACTION_DUE, COMPACTION_RUNNING, COMPACTION_DONE };
+/* This node's work on the current stage. erase_batch.c has the moves. */
+enum batch_state {
+    BATCH_WAITING,   /* for a stage to do */
+    BATCH_PREPARING, /* reads the subjects, if the stage needs them */
+    BATCH_DRAINING,
+    BATCH_SWEEPING,
+    /* In these two the shell uses the head and the pass, so neither changes. */
+    BATCH_COMPACTION_DUE,
+    BATCH_COMPACTING,
+    BATCH_REPORTING,
+    BATCH_REPORTED, /* waits for the other nodes */
+};
 
 struct erase_batch {
+    uint8_t state; /* enum batch_state */
     uint64_t delay_ms;
     struct erase_head head;
-    bool is_current; /* the head's stage is one for this node to do */
-    bool is_reported;
     uint64_t poll_due_ms;
     uint64_t poll_interval_ms;
     uint64_t paused_until_ms; /* after its task has failed or was aborted */
@@ -38,8 +48,7 @@ struct erase_batch {
     /* Saved (erase_progress.h). */
     struct erase_stage round; /* in PHASE_IDLE */
     struct erase_pass pass;
-    /* The shell moves it from DUE to RUNNING. The head and the pass do not change in these two. */
-    enum batch_compaction compaction;
+    bool is_compacted;
     uint32_t compacted_count; /* of pass.held; set by the shell */
 
     bool is_loaded;
@@ -50,6 +59,8 @@ struct erase_batch {
 /* A core takes part from the first call on, which needs ERASURE_QUEUE_SINCE. NULL: no memory. */
 struct erase_batch *erase_batch_configure(struct core *core, uint64_t delay_ms,
                                           uint64_t bytes_per_s);
+/* The shell has started the job that BATCH_COMPACTION_DUE asks for. */
+void erase_batch_compacting(struct core *core);
 /* The shell has ended the task. After an error it is due again later. */
 void erase_batch_compacted(struct core *core, enum columba_error error);
 /* Polls the stage now, and ends a pause. */

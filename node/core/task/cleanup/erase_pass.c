@@ -1,12 +1,26 @@
 #include "node/core/task/cleanup/erase_pass.h"
 
 #include "base/assert.h"
+#include "base/sm.h"
 #include "node/core/machine/keyspace_tokens.h"
 #include "node/core/replica/log/fold.h"
 #include "node/core/state.h"
 
 /* Their rows must fit into one batch. */
 #define USERS_PER_COMMIT 256U
+
+static const uint16_t pass_moves[] = {
+    [PASS_NEW] = SM_TO(PASS_MATERIALISING) | SM_TO(PASS_NEW),
+    [PASS_MATERIALISING] = SM_TO(PASS_SWEEPING) | SM_TO(PASS_DONE) | SM_TO(PASS_NEW),
+    [PASS_SWEEPING] = SM_TO(PASS_SWEEPING) | SM_TO(PASS_DONE) | SM_TO(PASS_NEW),
+    [PASS_DONE] = SM_TO(PASS_NEW),
+};
+
+void erase_pass_restart(struct erase_pass *pass, uint64_t token)
+{
+    sm_move(&pass->state, pass_moves, PASS_NEW);
+    pass->token = token;
+}
 
 bool erase_pass_may_run(const struct core *core)
 {
@@ -23,7 +37,7 @@ bool erase_pass_may_run(const struct core *core)
 static void pass_seek(const struct core *core, struct erase_pass *pass, uint64_t from)
 {
     struct erase_sweep *sweep = &pass->sweep;
-    pass->state = PASS_DONE;
+    bool is_found = false;
     for (size_t i = 0; i < sweep->set.count; i++) {
         const struct id *subject = &sweep->set.all[i].subject;
         const uint64_t first = token_keyspace_first(id_keyspace(subject));
@@ -32,13 +46,14 @@ static void pass_seek(const struct core *core, struct erase_pass *pass, uint64_t
         if (last < from || !cluster_has_keyspace(&core->cluster, subject)) {
             continue;
         }
-        if (pass->state == PASS_DONE || token < pass->token) {
-            pass->state = PASS_SWEEPING;
+        if (!is_found || token < pass->token) {
+            is_found = true;
             pass->token = token;
             sweep->next = tokens_begin_key(token);
             sweep->end = tokens_end_key(last);
         }
     }
+    sm_move(&pass->state, pass_moves, is_found ? PASS_SWEEPING : PASS_DONE);
 }
 
 static void materialised(struct core *core, struct op *op)
@@ -51,7 +66,7 @@ static void events_materialise(struct core *core, struct op *op, struct erase_pa
 {
     bool is_all;
     if (pass->state == PASS_NEW) {
-        pass->state = PASS_MATERIALISING;
+        sm_move(&pass->state, pass_moves, PASS_MATERIALISING);
         pass->events_end = core->user_log.tail.events_end;
         pass->sweep.held = &pass->held;
         pass->sweep.left = (struct id){{0}};
@@ -79,9 +94,10 @@ void erase_pass_step(struct core *core, struct op *op, struct erase_pass *pass)
         erase_sweep_step(core, op, sweep);
     } else {
         const uint64_t last = token_before_key(key_slice(&sweep->end));
-        pass->state = PASS_DONE;
         if (last < UINT64_MAX) {
             pass_seek(core, pass, last + 1);
+        } else {
+            sm_move(&pass->state, pass_moves, PASS_DONE);
         }
         erase_op_end(core, op, sweep, COLUMBA_OK);
     }

@@ -11,12 +11,14 @@ enum pass_state { PASS_NEW, PASS_MATERIALISING, PASS_SWEEPING, PASS_DONE };
 struct erase_pass {
     struct erase_sweep sweep;
     struct token_ranges held;
-    enum pass_state state;
+    uint8_t state;  /* enum pass_state */
     uint64_t token; /* a PASS_NEW begins here; afterwards, all before it is swept */
     uint32_t events_end;
 };
 
 bool erase_pass_may_run(const struct core *core);
+/* Makes it a PASS_NEW that begins at the token. */
+void erase_pass_restart(struct erase_pass *pass, uint64_t token);
 /* Ends the operation, which is from erase_op_begin. */
 void erase_pass_step(struct core *core, struct op *op, struct erase_pass *pass);
 /* Within the current keyspace, up to ERASE_PROGRESS_TOTAL. */

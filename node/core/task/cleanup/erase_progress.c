@@ -20,7 +20,7 @@ static void progress_decode(struct erase_batch *batch, struct reader *row)
     const uint8_t flags = reader_u8(row);
     batch->pass.sweep.has_found = (flags & HAS_FOUND) != 0;
     batch->pass.state = (flags & IS_SWEPT) != 0 ? PASS_DONE : PASS_NEW;
-    batch->compaction = (flags & IS_COMPACTED) != 0 ? COMPACTION_DONE : COMPACTION_NONE;
+    batch->is_compacted = (flags & IS_COMPACTED) != 0;
     batch->pass.token = reader_u64(row);
     batch->compacted_count = reader_u32(row);
     for (held->count = 0; held->count < TOKEN_RANGES_MAX && reader_left(row) > 0; held->count++) {
@@ -72,7 +72,7 @@ static bool progress_put(struct core *core, const struct erase_batch *batch)
     erase_stage_encode(&row, &batch->round);
     writer_u8(&row, (uint8_t)((pass->sweep.has_found ? HAS_FOUND : 0) |
                               (pass->state == PASS_DONE ? IS_SWEPT : 0) |
-                              (batch->compaction == COMPACTION_DONE ? IS_COMPACTED : 0)));
+                              (batch->is_compacted ? IS_COMPACTED : 0)));
     writer_u64(&row, pass->token);
     writer_u32(&row, batch->compacted_count);
     for (uint32_t i = 0; i < pass->held.count; i++) {

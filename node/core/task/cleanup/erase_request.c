@@ -3,6 +3,7 @@
 #include <sys/param.h>
 
 #include "base/assert.h"
+#include "base/sm.h"
 #include "node/core/state.h"
 #include "node/core/task/cleanup/erasure_mark.h"
 
@@ -13,11 +14,25 @@
 /* A caller who has timed out and repeats the request within this time is not kept waiting again. */
 #define RECEIPT_FRESH_MS 60000U
 
+/* A failure leads to ERASE_ANSWERED at once. */
+static const uint16_t step_moves[] = {
+    [ERASE_READING] = SM_TO(ERASE_QUEUEING) | SM_TO(ERASE_RECEIPTING) | SM_TO(ERASE_ENDING) |
+                      SM_TO(ERASE_ANSWERED),
+    [ERASE_QUEUEING] =
+        SM_TO(ERASE_MARKING) | SM_TO(ERASE_READING) | SM_TO(ERASE_ENDING) | SM_TO(ERASE_ANSWERED),
+    [ERASE_MARKING] = SM_TO(ERASE_HIDING) | SM_TO(ERASE_ANSWERED),
+    [ERASE_HIDING] = SM_TO(ERASE_READING) | SM_TO(ERASE_ANSWERED),
+    [ERASE_RECEIPTING] = SM_TO(ERASE_ENDING) | SM_TO(ERASE_ANSWERED),
+    [ERASE_ENDING] = SM_TO(ERASE_ANSWERED),
+    [ERASE_ANSWERED] = SM_TO(ERASE_RELEASED),
+    [ERASE_RELEASED] = 0,
+};
+
 static void step_end(struct core *core, struct op *op, enum erase_request_step next)
 {
     struct erase_request *request = op->request;
     if (op->status.error == COLUMBA_OK) {
-        request->step = next;
+        sm_move(&request->step, step_moves, next);
     }
     erase_op_end(core, op, &request->hide.sweep, op->status.error);
 }
@@ -137,7 +152,7 @@ static bool request_advance(struct core *core, struct erase_request *request)
         return false;
     }
     if (has_failed || request->step == ERASE_ENDING) {
-        request->step = ERASE_ANSWERED;
+        sm_move(&request->step, step_moves, ERASE_ANSWERED);
     } else if (is_repetition(&core->erase, request)) {
         sweep->due_ms = core->now_ms + ERASE_PAUSE_MS;
     } else {
@@ -212,9 +227,8 @@ struct erase_request *erase_request_start(struct core *core, enum erase_request_
 
 void erase_request_release(struct erase_request *request)
 {
-    COLUMBA_ASSERT(request->step == ERASE_ANSWERED);
     const bool has_more = request->hide.has_skipped_members;
-    request->step = ERASE_RELEASED;
+    sm_move(&request->step, step_moves, ERASE_RELEASED);
     erase_hide_init(&request->hide, &request->order, MEMBERS_MAX);
     request->hide.is_done = !has_more;
 }

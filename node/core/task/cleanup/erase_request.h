@@ -36,7 +36,7 @@ struct erase_request {
     uint32_t before_batch; /* HURRY: the open batch skips its delay if it is an earlier one */
     uint64_t asker;        /* the shell's */
 
-    enum erase_request_step step;
+    uint8_t step;             /* enum erase_request_step */
     enum columba_error error; /* ERR_TOO_LARGE: the batch is full */
     struct erase_head head;
     uint32_t queued_batch;
