@@ -112,6 +112,7 @@ static void stage_written(struct core *core, struct op *op)
 
 static void subjects_clear(struct core *core, struct erase_batch *batch)
 {
+    erase_sweep_clear(core, &batch->pass.sweep);
     memory_release(core->memory, batch->subjects);
     batch->subjects = NULL;
     batch->capacity = 0;
@@ -523,7 +524,7 @@ void erase_batch_wake(struct core *core)
 void erase_batch_destroy(struct core *core)
 {
     if (core->erase.batch != NULL) {
-        memory_release(core->memory, core->erase.batch->subjects);
+        subjects_clear(core, core->erase.batch);
         memory_release(core->memory, core->erase.batch);
     }
 }

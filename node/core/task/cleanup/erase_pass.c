@@ -49,8 +49,7 @@ static void pass_seek(const struct core *core, struct erase_pass *pass, uint64_t
         if (!is_found || token < pass->token) {
             is_found = true;
             pass->token = token;
-            sweep->next = tokens_begin_key(token);
-            sweep->end = tokens_end_key(last);
+            erase_sweep_seek(sweep, tokens_begin_key(token), tokens_end_key(last));
         }
     }
     sm_move(&pass->state, pass_moves, is_found ? PASS_SWEEPING : PASS_DONE);

@@ -17,6 +17,7 @@
 struct step {
     struct erase_sweep *sweep;
     struct key_bytes next; /* once the mutations are written */
+    struct slice unswept;  /* likewise */
     struct partition partition;
     struct writer packed;
     uint8_t *scratch;
@@ -26,6 +27,20 @@ struct step {
     uint32_t rows;
     uint64_t counts[ERASE_COUNT_KINDS];
 };
+
+void erase_sweep_seek(struct erase_sweep *sweep, struct key_bytes begin, struct key_bytes end)
+{
+    sweep->next = begin;
+    sweep->end = end;
+    sweep->unswept = slice_of(NULL, 0);
+}
+
+void erase_sweep_clear(struct core *core, struct erase_sweep *sweep)
+{
+    memory_release(core->memory, sweep->chunk);
+    sweep->chunk = NULL;
+    sweep->unswept = slice_of(NULL, 0);
+}
 
 struct op *erase_op_begin(struct core *core, struct erase_sweep *sweep)
 {
@@ -46,6 +61,9 @@ static void sweep_release(const struct core *core, struct erase_sweep *sweep,
     COLUMBA_ASSERT(sweep->is_busy);
     sweep->is_busy = false;
     sweep->error = error;
+    if (error != COLUMBA_OK) { /* another replica may erase the rows during the pause */
+        sweep->unswept = slice_of(NULL, 0);
+    }
     sweep->due_ms = core->now_ms + (error == COLUMBA_OK ? 0 : ERASE_PAUSE_MS);
 }
 
@@ -85,6 +103,7 @@ static void step_finish(struct core *core, struct op *op)
         }
         sweep->rows += step->rows;
         sweep->next = step->next;
+        sweep->unswept = step->unswept;
     }
     erase_op_end(core, op, sweep, op->status.error);
     sweep_pace(core, sweep);
@@ -296,9 +315,9 @@ static void chunk_sweep(struct core *core, struct op *op, struct slice chunk, ui
     }
     step->packed = writer_of(buffer, size);
     step->scratch = buffer + size;
-    step->sweep->unpaced_bytes += chunk.size;
     (void)clock_stamp_fastest(core);
     for (struct reader reader = reader_of(chunk); reader_left(&reader) > 0; step->rows++) {
+        const struct slice rest = slice_of(reader.at, reader_left(&reader));
         struct row_key key;
         if (!row_key_decode(reader_sized(&reader), &key)) {
             step_fail(core, op, ERR_CORRUPT);
@@ -312,19 +331,43 @@ static void chunk_sweep(struct core *core, struct op *op, struct slice chunk, ui
         }
         if (verdict == ROW_OF_NEXT_STEP) {
             step->next = row_key_encode(&key);
+            if (row.size > 0 && step->sweep->unswept.size > 0) {
+                step->unswept = rest;
+            }
             break;
         }
     }
     mutations_write(core, op);
 }
 
+/* Without memory, the next step reads the rest again. */
+static struct slice chunk_keep(struct core *core, struct erase_sweep *sweep, struct slice chunk,
+                               uint32_t row_count)
+{
+    erase_sweep_clear(core, sweep);
+    if (sweep->mode == SWEEP_BATCH && chunk.size > 0) {
+        sweep->chunk = memory_allocate(core->memory, chunk.size);
+    }
+    if (sweep->chunk == NULL) {
+        return chunk;
+    }
+    memcpy(sweep->chunk, chunk.data, chunk.size);
+    sweep->chunk_rows = row_count;
+    sweep->unswept = slice_of(sweep->chunk, chunk.size);
+    return sweep->unswept;
+}
+
 static void chunk_received(struct core *core, struct op *op, const struct event *event)
 {
+    const struct step *step = op->request;
+    const uint32_t row_count = event->read_done.row_count;
     if (event->read_done.error != COLUMBA_OK) {
         step_fail(core, op, event->read_done.error);
-    } else {
-        chunk_sweep(core, op, event->read_done.packed, event->read_done.row_count);
+        return;
     }
+    step->sweep->unpaced_bytes += event->read_done.packed.size;
+    chunk_sweep(core, op, chunk_keep(core, step->sweep, event->read_done.packed, row_count),
+                row_count);
 }
 
 static void chunk_request(struct core *core, struct op *op, const struct erase_sweep *sweep)
@@ -376,6 +419,7 @@ static void page_received(struct core *core, struct op *op)
         key.size++;
         step->next = key;
     }
+    step->sweep->unpaced_bytes += writer_done(&chunk).size;
     chunk_sweep(core, op, writer_done(&chunk), count);
 }
 
@@ -415,6 +459,8 @@ void erase_sweep_step(struct core *core, struct op *op, struct erase_sweep *swee
     op->request = step;
     if (sweep->mode == SWEEP_HIDING) {
         page_request(core, op, sweep);
+    } else if (sweep->unswept.size > 0) {
+        chunk_sweep(core, op, sweep->unswept, sweep->chunk_rows);
     } else {
         chunk_request(core, op, sweep);
     }

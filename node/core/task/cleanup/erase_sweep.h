@@ -2,6 +2,7 @@
  * Erases a set of subjects from a range of keys. Each step reads one chunk, and writes the
  * mutations (erasure.h) of the first affected partition to its replicas. A user is first removed
  * from each conversation in the ordinary way, which notifies the members and appoints a new owner.
+ * A batch keeps the rest of a chunk for its next step, so that findings cause no further reads.
  */
 #ifndef COLUMBA_NODE_CORE_TASK_ERASE_SWEEP_H
 #define COLUMBA_NODE_CORE_TASK_ERASE_SWEEP_H
@@ -49,6 +50,10 @@ struct erase_sweep {
     uint64_t unpaced_bytes;
     enum columba_error error; /* of the last step */
 
+    uint8_t *chunk; /* SWEEP_BATCH: a copy of the last one, or NULL */
+    uint32_t chunk_rows;
+    struct slice unswept; /* its rows from `next` on; empty: the next step reads */
+
     bool has_found;
     bool has_messages; /* of a subject, whether or not they were erased before */
     uint64_t rows;     /* that were passed */
@@ -67,6 +72,11 @@ static inline uint64_t erase_sweep_due_ms(const struct erase_sweep *sweep)
 {
     return sweep->is_busy ? UINT64_MAX : sweep->due_ms;
 }
+
+/* Both keys are of SPACE_ROWS, and `end` is exclusive. */
+void erase_sweep_seek(struct erase_sweep *sweep, struct key_bytes begin, struct key_bytes end);
+/* Releases the chunk of a SWEEP_BATCH. */
+void erase_sweep_clear(struct core *core, struct erase_sweep *sweep);
 
 /* Makes the sweep busy. NULL: no operation is free, and it is due again after a pause. */
 struct op *erase_op_begin(struct core *core, struct erase_sweep *sweep);
