@@ -86,7 +86,9 @@ class RelayCase(unittest.TestCase):
             time.sleep(0.03)
 
     def drain(self):
-        self.until(lambda: self.metric("queued") == 0)
+        """Only a queue that stops shrinking runs into the deadline, however slow the machine."""
+        while (queued := self.metric("queued")) > 0:
+            self.until(lambda queued=queued: self.metric("queued") < queued)
 
     def subscribe(self, mock=None, **changes):
         """Returns the token, and the mock's name for it."""
