@@ -37,8 +37,9 @@ static bool core_parts_init(struct core *core, const struct topology *topology)
         history_cache_init(&core->history_cache, memory, config->history_cache_bytes, config->seed);
     core->inbox_indexes = inbox_indexes_create(memory, config->history_cache_bytes, config->seed);
     failed |= core->inbox_indexes == NULL;
-    failed |= hints_init(&core->hints, memory, core->cluster.peer_count, config->start_count);
-    /* It looks into the view of the cluster, and can be cleared as it is. */
+    /* These look into the view of the cluster, and can be cleared as they are. */
+    failed = failed != 0 ? failed
+                         : hints_init(&core->hints, memory, &core->cluster, config->start_count);
     failed = failed != 0 ? failed : repair_init(&core->repair, memory, &core->cluster);
     tasks_init(&core->tasks, config->start_count);
     failed |= quota_init(&core->quota, memory, &config->quotas);

@@ -11,12 +11,14 @@
 
 #define ROW_FIRST_CAPACITY (4u * KIB)
 
-int hints_init(struct hints *hints, struct memory *memory, uint16_t nodes, uint64_t start_count)
+int hints_init(struct hints *hints, struct memory *memory, const struct cluster *cluster,
+               uint64_t start_count)
 {
+    const uint16_t nodes = cluster->peer_count;
     COLUMBA_ASSERT(nodes > 0 && nodes <= NODES_MAX);
     *hints = (struct hints){.memory = memory,
                             .target_count = nodes,
-                            .pending = nodes,
+                            .pending = cluster->topology->node_count,
                             .sequence = start_count << SEQUENCE_COUNT_BITS};
     list_init(&hints->changed);
     hints->targets = memory_allocate_zero(memory, nodes * sizeof(*hints->targets));
@@ -26,7 +28,7 @@ int hints_init(struct hints *hints, struct memory *memory, uint16_t nodes, uint6
     for (uint16_t i = 0; i < nodes; i++) {
         list_init(&hints->targets[i].in_batch);
         /* Earlier starts may have left some, whatever the row says that counts them. */
-        hints->targets[i].is_pending = true;
+        hints->targets[i].is_pending = cluster->peers[i].position != POSITION_NONE;
         hints->targets[i].from = 1;
     }
     return 0;

@@ -84,7 +84,9 @@ struct hints {
     bool are_paused;
 };
 
-int hints_init(struct hints *hints, struct memory *memory, uint16_t nodes, uint64_t start_count);
+struct cluster;
+int hints_init(struct hints *hints, struct memory *memory, const struct cluster *cluster,
+               uint64_t start_count);
 void hints_clear(struct hints *hints);
 
 /* The node has missed the message. One that could not be made for want of memory (NULL) is dropped,
