@@ -25,6 +25,9 @@
  * newcomer is a node that is not part of the cluster yet, and asks to be. */
 enum peer_role { ROLE_CLIENT = 1, ROLE_NODE = 2, ROLE_ADMINISTRATOR = 3, ROLE_NEWCOMER = 4 };
 
+/* A bit of HELLO's `features`: the node has a ring document that is newer than its version. */
+#define HELLO_HAS_NEXT_RING 1U
+
 /* The first frame on a connection, both ways a version is agreed before anything else. */
 struct message_hello {
     uint32_t protocol_min;
@@ -33,7 +36,7 @@ struct message_hello {
     struct slice cluster_name; /* empty from a client that takes any */
     struct id host_id;         /* nodes only */
     struct slice software;     /* "columba 0.1.0" */
-    uint64_t features;         /* bits; none defined yet */
+    uint64_t features;         /* bits: HELLO_HAS_NEXT_RING */
     struct id directory_id; /* nodes only: whose data it has (node/store/files/data_identity.h) */
     bool accepts_loss;      /* nodes only: that directory was put in another's place on purpose */
     uint64_t topology_version; /* nodes only: that they work by */

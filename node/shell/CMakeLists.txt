@@ -85,7 +85,7 @@ columba_unit_test(manifest LIBS columba_shell)
 set(stepped shell_cluster.c shell_sealed.c stepped_cluster.c test_stepped_changes.c
     test_stepped_clients.c test_stepped_disks.c
     test_stepped_jobs.c test_stepped_joins.c test_stepped_neighbours.c test_stepped_proposals.c
-    test_stepped_reports.c test_stepped_greetings.c test_stepped_copies.c)
+    test_stepped_reports.c test_stepped_greetings.c test_stepped_copies.c test_stepped_peers.c)
 columba_unit_sources(stepped ${stepped})
 columba_unit_test(stepped LIBS columba_shell LABELS threads SOURCES ${stepped})
 columba_unit_test(account LIBS columba_shell)

@@ -57,6 +57,7 @@
     X(requests, "requests in flight (now)")                                                        \
     X(replies_dropped, "responses dropped: the connection had closed")                             \
     X(peer_connects, "connections made to other nodes")                                            \
+    X(peer_resumes, "times that a connection to another node stayed open across a reload")         \
     X(peer_disconnects, "connections to other nodes lost")                                         \
     X(peer_dropped, "messages to other nodes dropped: not connected, or peer_output_max reached")  \
     X(reads_memory, "reads served from memory")                                                    \

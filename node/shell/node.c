@@ -725,7 +725,11 @@ static enum columba_error network_open(struct node *node, char *out_text)
     turn_begin(node);
     turn_event(node, &(struct event){.type = EVENT_STARTED});
     disk_watch(node);
-    enum columba_error error = peers_start(node);
+    enum columba_error error = peers_open(node);
+    if (error == COLUMBA_OK) {
+        carryover_attach_outgoing(node);
+        peers_start(node);
+    }
     if (error == COLUMBA_OK && !node->directory.is_admitted) {
         error = admission_ask(node, out_text);
     }

@@ -13,10 +13,15 @@
 /* A WELCOME counts as one more frame for so many nodes that it lists. */
 #define NODES_PER_FRAME 32U
 
+enum detached_kind { DETACHED_CLIENT, DETACHED_FROM_PEER, DETACHED_TO_PEER };
+
 struct detached_connection {
     struct list link;
+    enum detached_kind kind;
     struct detached_stream stream;
-    struct access access;
+    struct id host;        /* DETACHED_TO_PEER: the peer */
+    struct address target; /* DETACHED_TO_PEER: the address that was called */
+    struct access access;  /* this and the rest: DETACHED_CLIENT */
     struct carried_polls polls;
     uint16_t keyspace;
     uint8_t audited;
@@ -88,13 +93,56 @@ static void connection_detach(struct connection *connection)
     list_append(node->carryover.detached, &detached->link);
 }
 
+static void incoming_detach(struct connection *connection)
+{
+    const struct message reloads = {.type = MESSAGE_STATUS, .status = {.error = ERR_SHUTTING_DOWN}};
+    struct detached_connection *detached = malloc(sizeof *detached);
+    if (detached == NULL) {
+        return;
+    }
+    *detached = (struct detached_connection){.kind = DETACHED_FROM_PEER};
+    if (stream_send(&connection->stream, &reloads, 0) != COLUMBA_OK ||
+        !stream_detach(&connection->stream, &detached->stream)) {
+        free(detached);
+        return;
+    }
+    list_append(connection->node->carryover.detached, &detached->link);
+}
+
+static void outgoing_detach(struct node *node, uint16_t index)
+{
+    struct detached_connection *detached = malloc(sizeof *detached);
+    if (detached == NULL) {
+        return;
+    }
+    *detached = (struct detached_connection){.kind = DETACHED_TO_PEER,
+                                             .host = node->topology->nodes[index].host_id,
+                                             .target = node->peers[index].locator.target};
+    if (!peer_detach(node, index, &detached->stream)) {
+        free(detached);
+        return;
+    }
+    list_append(node->carryover.detached, &detached->link);
+}
+
 void carryover_detach(struct node *node)
 {
     COLUMBA_ASSERT(node->mode == NODE_DRAINED);
+    if (!node->ring.is_due || node->is_stopped || node->carryover.detached == NULL) {
+        return;
+    }
+    for (uint16_t i = 0; i < node->topology->node_count; i++) {
+        outgoing_detach(node, i);
+    }
     list_for_each(at, &node->connections.all)
     {
         struct connection *connection = container_of(at, struct connection, link);
-        if (connection_outlives_node(connection)) {
+        if (!connection_outlives_node(connection)) {
+            continue;
+        }
+        if (connection->state == CONNECTION_NODE) {
+            incoming_detach(connection);
+        } else {
             connection_detach(connection);
         }
     }
@@ -102,9 +150,55 @@ void carryover_detach(struct node *node)
 
 /* ---- the node that follows ---- */
 
+static void incoming_attach(struct node *node, struct detached_connection *detached)
+{
+    struct connection *connection = connection_create(node);
+    if (connection == NULL) {
+        return;
+    }
+    if (!stream_attach(&connection->stream, &detached->stream)) {
+        stream_close(&connection->stream);
+        return;
+    }
+    connection->is_resumed = true;
+    stream_handshake_deadline(&connection->stream,
+                              node_now_ms(node) + node->config->handshake_timeout_ms);
+    list_append(&node->connections.resumable, &connection->resumable);
+}
+
+static void outgoing_attach(struct node *node, struct detached_connection *detached)
+{
+    const uint16_t index = topology_node_by_host(node->topology, &detached->host);
+    if (index != TOPOLOGY_NODE_NONE) {
+        peer_attach(node, index, &detached->target, &detached->stream);
+    }
+}
+
+static void peers_attach(struct node *node, enum detached_kind kind,
+                         void (*attach)(struct node *node, struct detached_connection *detached))
+{
+    if (node->carryover.detached == NULL) {
+        return;
+    }
+    list_for_each_safe(at, node->carryover.detached)
+    {
+        struct detached_connection *detached = container_of(at, struct detached_connection, link);
+        if (detached->kind == kind) {
+            attach(node, detached);
+            detached_destroy(detached);
+        }
+    }
+}
+
+void carryover_attach_outgoing(struct node *node)
+{
+    peers_attach(node, DETACHED_TO_PEER, outgoing_attach);
+}
+
 /* A client that is turned away here learns why when it connects again. */
 static void connection_attach(struct node *node, struct detached_connection *detached)
 {
+    COLUMBA_ASSERT(detached->kind == DETACHED_CLIENT);
     if (topology_keyspace_by_number(node->topology, detached->keyspace) == NULL) {
         return;
     }
@@ -196,6 +290,7 @@ void carryover_open(struct node *node, struct list *detached)
 void carryover_start(struct node *node)
 {
     struct carryover *carryover = &node->carryover;
+    peers_attach(node, DETACHED_FROM_PEER, incoming_attach);
     if (carryover->detached != NULL) {
         carryover->attach_by_ms = node_now_ms(node) + PEERS_WAIT_MS;
         uv_timer_start(&carryover->timer, timer_fired, 0, ROUND_MS);

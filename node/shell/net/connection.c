@@ -337,14 +337,21 @@ static void request_give(struct connection *connection, const struct frame *fram
     turn_event(node, &event);
 }
 
+static bool is_of_resuming_node(const struct connection *connection)
+{
+    return connection->state == CONNECTION_NODE &&
+           FORMAT_OF_PROTOCOL(connection->protocol_max) >= CARRYOVER_PEERS_SINCE;
+}
+
 bool connection_outlives_node(const struct connection *connection)
 {
     const struct node *node = connection->node;
     if (!node->ring.is_due || node->is_stopped || node->carryover.detached == NULL) {
         return false;
     }
-    return connection->state == CONNECTION_CLIENT &&
-           FORMAT_OF_PROTOCOL(connection->protocol_max) >= CARRYOVER_SINCE;
+    return is_of_resuming_node(connection) ||
+           (connection->state == CONNECTION_CLIENT &&
+            FORMAT_OF_PROTOCOL(connection->protocol_max) >= CARRYOVER_SINCE);
 }
 
 /* The delay tells the client that the connection is worth keeping. */
@@ -784,6 +791,43 @@ static void place_give_back(struct connection *connection)
     }
 }
 
+static const uint16_t moves[CONNECTION_STATES] = {
+    [CONNECTION_HANDSHAKE] =
+        SM_TO(CONNECTION_CLIENT) | SM_TO(CONNECTION_NODE) | SM_TO(CONNECTION_ADMINISTRATOR),
+    [CONNECTION_NODE] = SM_TO(CONNECTION_HANDSHAKE),
+};
+
+/* The peer's next core uses the same request ids again, so no earlier request may be answered. */
+static void connection_unsettle(struct connection *connection)
+{
+    struct node *node = connection->node;
+    requests_orphan(connection);
+    place_give_back(connection);
+    sm_move(&connection->state, moves, CONNECTION_HANDSHAKE);
+    (void)intake_greeting_take(&node->intake); /* its HELLO is here, so nobody has to make room */
+    list_append(&node->connections.greeting, &connection->kin);
+    connection->asker.requests = 0;
+    connection->name = ++node->connections.names;
+    connection->peer = NODE_NONE;
+    connection->is_resumed = true;
+}
+
+static void connection_frame_screen(struct stream *stream, const struct frame *frame,
+                                    struct slice payload)
+{
+    struct connection *connection = connection_of(stream);
+    const bool is_hello = frame->type == MESSAGE_HELLO;
+    if (is_hello && is_of_resuming_node(connection)) {
+        connection_unsettle(connection);
+    }
+    /* The peer sent it before it knew of the reload, and has given it up. */
+    const bool is_stale =
+        !is_hello && connection->state == CONNECTION_HANDSHAKE && connection->is_resumed;
+    if (!is_stale) {
+        connection_frame(stream, frame, payload);
+    }
+}
+
 static void held_destroy_all(struct connection *connection, struct list *list)
 {
     list_for_each_safe(at, list)
@@ -809,7 +853,7 @@ static void connection_closed(struct stream *stream)
 }
 
 static const struct stream_table connection_table = {
-    .frame = connection_frame,
+    .frame = connection_frame_screen,
     .foretold = connection_foretold,
     .broken = connection_broken,
     .ended = connection_ended,
@@ -908,10 +952,6 @@ static void user_connection_add(struct connection *added, const struct id *user)
 
 bool connection_settle(struct connection *connection, enum connection_state state, uint16_t peer)
 {
-    /* What it has become, it stays. */
-    static const uint16_t moves[CONNECTION_STATES] = {
-        [CONNECTION_HANDSHAKE] =
-            SM_TO(CONNECTION_CLIENT) | SM_TO(CONNECTION_NODE) | SM_TO(CONNECTION_ADMINISTRATOR)};
     struct intake *intake = &connection->node->intake;
     const struct id *user = passport_holder(&connection->stream);
     if (!intake_place_take(intake, side_of(state))) {

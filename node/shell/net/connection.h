@@ -5,7 +5,7 @@
  *   HANDSHAKE  only HELLO is heard, and soon; it is answered with WELCOME, or with a STATUS that
  *              says why not. A client that foretells its HELLO may have the WELCOME before
  *   CLIENT     requests of clients, PING, ADMIN
- *   NODE       those of nodes, PING
+ *   NODE       those of nodes, PING. Another HELLO leads back to HANDSHAKE (carryover.h)
  *   ADMINISTRATOR  ADMIN, PING
  *
  * Back-pressure (intake.h decides): while a connection has its fill of requests under way or of
@@ -61,6 +61,7 @@ struct connection {
     struct id newcomer;   /* as an administrator it may have this node taken in, and nothing else */
     uint8_t state;        /* enum connection_state */
     bool is_welcomed;     /* ahead of its HELLO, or since it was carried over */
+    bool is_resumed;      /* it was a node's before this handshake */
     uint8_t audited;      /* a bit for each kind that audit_bulk has recorded */
     uint8_t protocol;     /* the version agreed on in the handshake */
     uint8_t protocol_max; /* the newest that both know */

@@ -15,6 +15,7 @@ struct message greeting_hello(const struct node *node)
                   .cluster_name = node->topology->cluster_name,
                   .host_id = node->topology->nodes[node->self].host_id,
                   .software = slice_of_text(NODE_SOFTWARE),
+                  .features = node->ring.keeper.newer != 0 ? HELLO_HAS_NEXT_RING : 0,
                   .directory_id = node->directory.identity.id,
                   .accepts_loss = node->directory.identity.accepts_loss,
                   .topology_version = node->topology->version},
@@ -49,6 +50,17 @@ struct message greeting_welcome(const struct node *node, const struct topology_k
              .document = is_to_node ? node->ring.record.document : slice_of(NULL, 0),
              .keyspace_number = keyspace->number},
     };
+}
+
+void greeting_shorten(const struct node *node, const struct message_hello *hello,
+                      struct message_welcome *welcome)
+{
+    const uint64_t ahead = (hello->features & HELLO_HAS_NEXT_RING) != 0 ? 1 : 0;
+    welcome->nodes = &node->greeting.nodes[node->self];
+    welcome->node_count = 1;
+    if (hello->topology_version + ahead >= node->topology->version) {
+        welcome->document = slice_of(NULL, 0);
+    }
 }
 
 void greeting_addresses_set(struct node *node, uint32_t protocol_max)

@@ -27,5 +27,8 @@ struct message greeting_hello(const struct node *node);
  */
 struct message greeting_welcome(const struct node *node, const struct topology_keyspace *keyspace,
                                 uint32_t protocol, bool is_to_node);
+/* For a node that repeats its HELLO: leaves out the other nodes, and a document that it has. */
+void greeting_shorten(const struct node *node, const struct message_hello *hello,
+                      struct message_welcome *welcome);
 
 #endif

@@ -170,8 +170,8 @@ static void addresses_prepare(struct connection *connection, uint32_t protocol_m
     connection->addresses_version = connection->node->addresses.version;
 }
 
-static void settle(struct connection *connection, uint64_t asked_id, enum connection_state state,
-                   uint16_t peer)
+static void settle(struct connection *connection, uint64_t asked_id,
+                   const struct message_hello *hello, enum connection_state state, uint16_t peer)
 {
     struct node *node = connection->node;
     if (!connection_settle(connection, state, peer)) {
@@ -185,6 +185,9 @@ static void settle(struct connection *connection, uint64_t asked_id, enum connec
         struct message welcome = greeting_welcome(node, keyspace_of(connection),
                                                   connection->protocol, state == CONNECTION_NODE);
         welcome.welcome.progress = state == CONNECTION_NODE ? node->progress.peers[peer].own : 0;
+        if (state == CONNECTION_NODE && connection->is_resumed) {
+            greeting_shorten(node, hello, &welcome.welcome);
+        }
         connection_answer(connection, asked_id, &welcome);
     }
 }
@@ -225,7 +228,7 @@ static void settle_node(struct connection *connection, uint64_t asked_id,
         connections_of_node_trim(node, index);
     }
     ring_heard(node, hello->topology_version);
-    settle(connection, asked_id, CONNECTION_NODE, index);
+    settle(connection, asked_id, hello, CONNECTION_NODE, index);
     peer_came_from(node, index, &connection->stream);
     peer_greeted(node, index);
 }
@@ -242,7 +245,7 @@ static void settle_newcomer(struct connection *connection, uint64_t asked_id,
         return;
     }
     connection->newcomer = hello->host_id;
-    settle(connection, asked_id, CONNECTION_ADMINISTRATOR, NODE_NONE);
+    settle(connection, asked_id, hello, CONNECTION_ADMINISTRATOR, NODE_NONE);
 }
 
 /* NULL: there is none of that name. */
@@ -281,7 +284,7 @@ static void settle_client(struct connection *connection, uint64_t asked_id,
         return;
     }
     connection->keyspace = keyspace->number;
-    settle(connection, asked_id, CONNECTION_CLIENT, NODE_NONE);
+    settle(connection, asked_id, hello, CONNECTION_CLIENT, NODE_NONE);
 }
 
 void handshake_hello(struct connection *connection, uint64_t asked_id,
@@ -298,7 +301,7 @@ void handshake_hello(struct connection *connection, uint64_t asked_id,
     } else if (hello->role == ROLE_NEWCOMER) {
         settle_newcomer(connection, asked_id, hello);
     } else if (hello->role == ROLE_ADMINISTRATOR) {
-        settle(connection, asked_id, CONNECTION_ADMINISTRATOR, NODE_NONE);
+        settle(connection, asked_id, hello, CONNECTION_ADMINISTRATOR, NODE_NONE);
     } else {
         settle_client(connection, asked_id, hello);
     }

@@ -18,7 +18,7 @@ static const uint16_t moves[] = {
     [PEER_WAITING] = SM_TO(PEER_WAITING) | SM_TO(PEER_CONNECTING) | SM_TO(PEER_STOPPED),
     [PEER_CONNECTING] = SM_TO(PEER_GREETING) | SM_TO(PEER_CLOSING),
     [PEER_GREETING] = SM_TO(PEER_READY) | SM_TO(PEER_CLOSING),
-    [PEER_READY] = SM_TO(PEER_CLOSING),
+    [PEER_READY] = SM_TO(PEER_GREETING) | SM_TO(PEER_CLOSING),
     [PEER_CLOSING] = SM_TO(PEER_WAITING) | SM_TO(PEER_STOPPED),
     [PEER_STOPPED] = 0,
 };
@@ -100,6 +100,29 @@ static void peer_lost(struct peer *peer, const char *reason)
     }
 }
 
+static void hello_send(struct peer *peer)
+{
+    struct node *node = peer->node;
+    struct message hello = greeting_hello(node);
+    struct progress_peer *progress = &node->progress.peers[peer->index];
+    stream_handshake_deadline(&peer->stream,
+                              node_now_ms(node) + node->config->handshake_timeout_ms);
+    hello.hello.progress = progress->own;
+    progress->heard_before = progress->heard;
+    if (stream_send(&peer->stream, &hello, peer->hello_id) != COLUMBA_OK) {
+        peer_lost(peer, "out of memory");
+    }
+}
+
+/* The id differs from that of a HELLO which the last ring version left unanswered, and from every
+ * operation's, whose generation lies above these 16 bits. */
+static void hello_repeat(struct peer *peer)
+{
+    sm_move(&peer->state, moves, PEER_GREETING);
+    peer->hello_id = (uint16_t)(1 + peer->node->topology->version % UINT16_MAX);
+    hello_send(peer);
+}
+
 static void connected(uv_connect_t *connect, int status)
 {
     struct peer *peer = container_of(connect, struct peer, connect);
@@ -119,20 +142,13 @@ static void connected(uv_connect_t *connect, int status)
     uv_tcp_nodelay(&peer->stream.tcp, 1);
     uv_tcp_keepalive(&peer->stream.tcp, 1, NODE_KEEPALIVE_SECONDS);
     sm_move(&peer->state, moves, PEER_GREETING);
+    peer->hello_id = 0;
     turn_begin(node);
     if (!stream_start(&peer->stream, &node->topology->nodes[peer->index].host_id)) {
         peer_lost(peer, "out of memory, or it closed the connection");
         return;
     }
-    stream_handshake_deadline(&peer->stream,
-                              node_now_ms(node) + node->config->handshake_timeout_ms);
-    struct message hello = greeting_hello(node);
-    struct progress_peer *progress = &node->progress.peers[peer->index];
-    hello.hello.progress = progress->own;
-    progress->heard_before = progress->heard;
-    if (stream_send(&peer->stream, &hello, 0) != COLUMBA_OK) {
-        peer_lost(peer, "out of memory");
-    }
+    hello_send(peer);
 }
 
 /* The others know a node by its address. Where that is not one of this machine's (somebody between
@@ -252,8 +268,12 @@ static void peer_welcomed(struct peer *peer)
     peer->failures = 0;
     peer->backoff_ms = PEER_BACKOFF_FIRST_MS;
     stream_handshake_deadline(&peer->stream, 0);
-    node->counters.peer_connects++;
-    log_info(node->log, "peer_connected", "connected to %s", peer_name(peer));
+    if (peer->hello_id != 0) {
+        node->counters.peer_resumes++;
+    } else {
+        node->counters.peer_connects++;
+        log_info(node->log, "peer_connected", "connected to %s", peer_name(peer));
+    }
     progress_welcomed(node, peer->index);
     if (!peer->is_alive &&
         !address_equal(&peer->locator.target, &node->addresses.entries[peer->index].in_ring)) {
@@ -325,6 +345,12 @@ static void answer_handle(struct peer *peer, const struct frame *frame,
     turn_event(peer->node, &event);
 }
 
+static bool announces_reload(const struct frame *frame, const struct message *message)
+{
+    return frame->request_id == 0 && message->type == MESSAGE_STATUS &&
+           message->status.error == ERR_SHUTTING_DOWN;
+}
+
 static void peer_frame(struct stream *stream, const struct frame *frame, struct slice payload)
 {
     struct peer *peer = peer_of(stream);
@@ -335,7 +361,13 @@ static void peer_frame(struct stream *stream, const struct frame *frame, struct 
         peer->node->counters.frames_malformed++;
         peer_lost(peer, "it sent a frame that is not valid");
     } else if (peer->state == PEER_GREETING) {
-        welcome_handle(peer, &message);
+        /* What precedes the answer to a repeated HELLO is meant for an earlier core. */
+        if (peer->hello_id == 0 || frame->request_id == peer->hello_id) {
+            welcome_handle(peer, &message);
+        }
+    } else if (peer->state == PEER_READY && announces_reload(frame, &message)) {
+        hello_repeat(peer);
+        connection_tell(peer);
     } else if (peer->state == PEER_READY) {
         answer_handle(peer, frame, &message);
     }
@@ -455,7 +487,7 @@ bool peer_is_unreachable(const struct node *node, uint16_t index)
     return node->peers[index].failures >= UNREACHABLE_FAILURES;
 }
 
-enum columba_error peers_start(struct node *node)
+enum columba_error peers_open(struct node *node)
 {
     uint16_t count = node->topology->node_count;
     node->peers = calloc(count, sizeof *node->peers);
@@ -469,11 +501,49 @@ enum columba_error peers_start(struct node *node)
         peer->backoff_ms = PEER_BACKOFF_FIRST_MS;
         locator_init(&peer->locator, node, i, name_resolved);
         uv_timer_init(&node->loop, &peer->retry);
-        if (i != node->self) {
-            peer_connect(peer);
-        }
     }
     return COLUMBA_OK;
+}
+
+void peers_start(struct node *node)
+{
+    for (uint16_t i = 0; i < node->topology->node_count; i++) {
+        if (i != node->self && node->peers[i].state == PEER_WAITING) {
+            peer_connect(&node->peers[i]);
+        }
+    }
+}
+
+bool peer_detach(struct node *node, uint16_t index, struct detached_stream *out_stream)
+{
+    struct peer *peer = &node->peers[index];
+    const bool is_resumable = peer->state == PEER_READY
+                                  ? peer->protocol_max >= PROTOCOL_OF_FORMAT(CARRYOVER_PEERS_SINCE)
+                                  : peer->state == PEER_GREETING && peer->hello_id != 0;
+    if (!is_resumable || !stream_detach(&peer->stream, out_stream)) {
+        return false;
+    }
+    peer->is_stopping = true;
+    peer_lost(peer, "");
+    return true;
+}
+
+void peer_attach(struct node *node, uint16_t index, const struct address *target,
+                 struct detached_stream *stream)
+{
+    struct peer *peer = &node->peers[index];
+    COLUMBA_ASSERT(index != node->self && peer->state == PEER_WAITING);
+    if (stream_init(&peer->stream, &node->streams, &peer_table, INTAKE_NODES) != COLUMBA_OK) {
+        return;
+    }
+    sm_move(&peer->state, moves, PEER_CONNECTING);
+    peer->locator.target = *target;
+    if (!stream_attach(&peer->stream, stream)) {
+        peer_lost(peer, "its connection could not be carried over");
+        return;
+    }
+    hello_repeat(peer);
+    stream_resume(&peer->stream);
 }
 
 void peers_stop(struct node *node)
@@ -488,6 +558,9 @@ void peers_stop(struct node *node)
         bool has_stream = i != node->self && peer->state != PEER_WAITING;
         peer->is_stopping = true;
         uv_close((uv_handle_t *)&peer->retry, NULL);
+        if (peer->state == PEER_STOPPED) {
+            continue; /* it was detached */
+        }
         if (has_stream && peer->state != PEER_CLOSING) {
             peer_lost(peer, "");
         } else if (!has_stream) {

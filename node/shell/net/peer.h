@@ -8,6 +8,8 @@
  * try GREETING    HELLO is sent, WELCOME is awaited for as long READY       requests go out,
  * answers come in CLOSING     until the old handle is gone; then WAITING STOPPED
  *
+ * When either node reloads, the connection stays open and goes back to GREETING (carryover.h).
+ *
  * The core hears of every change between READY and the rest, and of what gossip says. A request to
  * a peer that is not READY, or has too much unsent, is refused and counted: a queue for a node that
  * is gone would only hold what nobody waits for any more.
@@ -46,14 +48,22 @@ struct peer {
     uint32_t backoff_ms;
     uint32_t failures;     /* since it was last READY */
     uint32_t protocol_max; /* the newest version that it knows, as of its last WELCOME */
+    uint16_t hello_id;     /* the request id of a repeated HELLO; 0: the connection is new */
     bool is_asked;         /* it has answered a greeting once, or could not be reached */
     bool is_alive;         /* what gossip says */
     bool is_told_tokens;   /* that its tokens are others than ours: once is enough */
     bool is_stopping;
 };
 
-/* Makes peers for all other nodes and starts connecting. */
-enum columba_error peers_start(struct node *node);
+/* Makes peers for all other nodes. */
+enum columba_error peers_open(struct node *node);
+/* Connects to those that were not attached. */
+void peers_start(struct node *node);
+/* Stops the peer and takes its connection out. False: it has none that can be carried over. */
+bool peer_detach(struct node *node, uint16_t index, struct detached_stream *out_stream);
+/* Before peers_start: repeats the HELLO on a connection that was made to `target`. */
+void peer_attach(struct node *node, uint16_t index, const struct address *target,
+                 struct detached_stream *stream);
 /* Closes all; the memory is freed by peers_clear, after the loop has let go. */
 void peers_stop(struct node *node);
 void peers_clear(struct node *node);

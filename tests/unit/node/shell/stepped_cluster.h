@@ -123,6 +123,7 @@ int test_stepped_greetings(void);
 int test_stepped_jobs(void);
 int test_stepped_joins(void);
 int test_stepped_neighbours(void);
+int test_stepped_peers(void);
 int test_stepped_proposals(void);
 int test_stepped_reports(void);
 

@@ -228,6 +228,11 @@ static void each_message_reaches_the_core_from_those_who_may_send_it_and_no_othe
         for (size_t i = 0; i < SAMPLE_COUNT; i++) {
             const enum message_type type = sample_messages[i].type;
             given_count = 0;
+            if (type == MESSAGE_HELLO && roles[k] == ROLE_NODE) { /* it may repeat its handshake */
+                assert_int_equal(shell_client_ask(&client, &hello).type, MESSAGE_WELCOME);
+                assert_int_equal(given_count, 0);
+                continue;
+            }
             const enum columba_error error =
                 refusal_of(&sample_messages[i], UINT64_MAX - i, 5000000000 + i);
             assert_string_equal(

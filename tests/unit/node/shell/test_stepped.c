@@ -760,5 +760,5 @@ int main(void)
     return failed + test_stepped_changes() + test_stepped_joins() + test_stepped_neighbours() +
            test_stepped_jobs() + test_stepped_proposals() + test_stepped_reports() +
            test_stepped_greetings() + test_stepped_clients() + test_stepped_copies() +
-           test_stepped_disks();
+           test_stepped_disks() + test_stepped_peers();
 }
