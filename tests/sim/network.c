@@ -21,6 +21,9 @@ struct parcel {
 
 /* One direction of a connection. */
 struct stream {
+    struct list node; /* among those that its endpoint sends on */
+    uint64_t number;  /* of its connection */
+    unsigned side;
     struct parcel *first;
     struct parcel *last;
     uint64_t busy_until_us;
@@ -30,8 +33,6 @@ struct stream {
 };
 
 struct connection {
-    struct list node; /* in the network's list of those that are there */
-    uint64_t number;
     uint32_t ends[2];        /* who opened it, who was asked */
     struct stream stream[2]; /* from ends[i] */
     bool told_open[2];       /* that end has heard of it */
@@ -65,7 +66,7 @@ struct network {
     struct connection **connections; /* by number - 1; gone ones are NULL */
     uint64_t connection_count;
     uint64_t connection_capacity;
-    struct list there; /* connections, by number */
+    struct list streams[ENDPOINTS_MAX]; /* by sender, in the order of their connections */
 };
 
 struct network *network_create(struct schedule *schedule, struct trace *trace, uint64_t seed,
@@ -78,7 +79,9 @@ struct network *network_create(struct schedule *schedule, struct trace *trace, u
     network->trace = trace;
     network->endpoint_count = endpoint_count;
     list_init(&network->datagrams);
-    list_init(&network->there);
+    for (uint32_t i = 0; i < endpoint_count; i++) {
+        list_init(&network->streams[i]);
+    }
     random_stream(&network->random, seed, STREAM_NETWORK);
     return network;
 }
@@ -95,7 +98,8 @@ static void stream_clear(struct stream *stream)
 
 static void connection_destroy(struct connection *connection)
 {
-    list_remove(&connection->node);
+    list_remove(&connection->stream[0].node);
+    list_remove(&connection->stream[1].node);
     stream_clear(&connection->stream[0]);
     stream_clear(&connection->stream[1]);
     free(connection);
@@ -397,8 +401,12 @@ uint64_t network_connect(struct network *network, uint32_t from, uint32_t to)
     connection->ends[1] = to;
     network->connections[network->connection_count++] = connection;
     uint64_t number = network->connection_count;
-    connection->number = number;
-    list_append(&network->there, &connection->node);
+    for (unsigned side = 0; side < 2; side++) {
+        struct stream *stream = &connection->stream[side];
+        stream->number = number;
+        stream->side = side;
+        list_append(&network->streams[connection->ends[side]], &stream->node);
+    }
     network_send(network, number, from, slice_of(NULL, 0));
     return number;
 }
@@ -464,14 +472,10 @@ static void endpoint_leaves(struct network *network, uint64_t number, unsigned s
 void network_down(struct network *network, uint32_t endpoint, bool silent)
 {
     network->is_down[endpoint] = true;
-    list_for_each(node, &network->there)
+    list_for_each(node, &network->streams[endpoint])
     {
-        const struct connection *connection = container_of(node, struct connection, node);
-        for (unsigned side = 0; side < 2; side++) {
-            if (connection->ends[side] == endpoint) {
-                endpoint_leaves(network, connection->number, side, silent);
-            }
-        }
+        const struct stream *stream = container_of(node, struct stream, node);
+        endpoint_leaves(network, stream->number, stream->side, silent);
     }
 }
 
@@ -482,19 +486,16 @@ void network_up(struct network *network, uint32_t endpoint)
 
 static void resume_streams(struct network *network, uint32_t from, uint32_t to)
 {
-    list_for_each(node, &network->there)
+    list_for_each(node, &network->streams[from])
     {
-        struct connection *connection = container_of(node, struct connection, node);
-        if (connection->is_broken) {
+        struct stream *stream = container_of(node, struct stream, node);
+        if (!stream->is_stalled) {
             continue;
         }
-        for (unsigned side = 0; side < 2; side++) {
-            struct stream *stream = &connection->stream[side];
-            if (stream->is_stalled && connection->ends[side] == from &&
-                connection->ends[1 - side] == to) {
-                stream->is_stalled = false;
-                stream_arm(network, connection->number, side);
-            }
+        const struct connection *connection = connection_find(network, stream->number);
+        if (!connection->is_broken && connection->ends[1 - stream->side] == to) {
+            stream->is_stalled = false;
+            stream_arm(network, stream->number, stream->side);
         }
     }
 }

@@ -21,7 +21,7 @@
 #include "tests/sim/schedule.h"
 #include "tests/sim/trace.h"
 
-#define ENDPOINTS_MAX 128u
+#define ENDPOINTS_MAX 288u
 /* A burst that a socket's buffer holds; a paused host loses the rest. */
 #define NETWORK_BACKLOG_MAX 4096u
 

@@ -22,8 +22,8 @@ static bool host_is_settled(const struct host *host, enum rest rest)
     struct core_counters counters;
     core_counters_get(host->core, &counters);
     /* Who is lost for now cannot be given what it misses. */
-    bool has_hints =
-        counters.hints > 0 && host->world->lost_host == NODE_NONE && host->world->out_hosts == 0;
+    bool has_hints = counters.hints > 0 && host->world->lost_host == NODE_NONE &&
+                     host->world->out_hosts.count == 0;
     bool is_idle = counters.operations == 0 && core_in_flight(host->core) == 0;
     return !core_is_rebuilding(host->core) && counters.outbox_entries == 0 && !has_hints &&
            (is_idle || rest == REST_BUSY) && host_sees_all(host);

@@ -42,6 +42,10 @@
 #define SETTLE_QUIET_US (3u * (uint64_t)MICROSECONDS_PER_SECOND)
 /* Connections that broke in silence are noticed by then. */
 #define SETTLE_MIN_US (8u * (uint64_t)MICROSECONDS_PER_SECOND)
+/* SETTLE_MAX_US covers the turns of so many hosts. Each further one gets 2 s for each of the three
+ * versions of a departure. */
+#define SETTLE_HOSTS 16u
+#define TURNS_US (6u * (uint64_t)MICROSECONDS_PER_SECOND)
 /* From telling replicas to remove something to their commits, when all is calm. */
 #define COLLECTION_US 50000u
 /* How long a host is away while all else is well. */
@@ -297,9 +301,16 @@ static void run_until(struct world *world, uint64_t until_us)
     }
 }
 
+/* Hosts apply each version of the ring one after the other. */
+static uint64_t turns_us(const struct world *world)
+{
+    const uint32_t count = world->plan.node_count;
+    return world->plan.has_ring && count > SETTLE_HOSTS ? (count - SETTLE_HOSTS) * TURNS_US : 0;
+}
+
 static void settle(struct world *world)
 {
-    uint64_t end_us = world_now_us(world) + SETTLE_MAX_US + world->plan.faults_us;
+    uint64_t end_us = world_now_us(world) + SETTLE_MAX_US + world->plan.faults_us + turns_us(world);
     uint64_t settled_since_us = world_now_us(world);
     while (world_now_us(world) - settled_since_us < SETTLE_QUIET_US &&
            world_now_us(world) < end_us) {

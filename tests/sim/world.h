@@ -21,13 +21,13 @@
 #include "node/core/machine/intake.h"
 #include "ring/topology.h"
 #include "tests/sim/faults/fault_list.h"
+#include "tests/sim/host_set.h"
 #include "tests/sim/model/findings.h"
 #include "tests/sim/network.h"
 #include "tests/sim/random.h"
 #include "tests/sim/schedule.h"
 #include "tests/sim/trace.h"
 
-#define HOSTS_MAX 16u
 #define ACTORS_MAX 40u
 #define WORLD_KEYSPACES 2u
 #define LISTENERS 3u
@@ -235,7 +235,7 @@ struct world {
     uint64_t log_lost_us;      /* a host lost commits in bad weather; 0: none did */
     uint16_t lost_host;        /* away for now; NODE_NONE: none */
     uint16_t dead_host;        /* … for good */
-    uint32_t out_hosts;        /* bitmap: not in the ring yet, or not any more */
+    struct host_set out_hosts; /* not in the ring yet, or not any more */
     bool has_stray_node;       /* one may have served below a quorum what its empty disk took */
     bool has_full_disks;       /* a disk was full */
     bool has_wild_clocks;      /* a node's may have been so far off that healthy ids were refused */
@@ -307,7 +307,7 @@ static inline struct id world_id(const struct world *world, const struct id *id)
 static inline bool world_is_lost(const struct world *world, uint16_t host)
 {
     return host == world->lost_host || host == world->dead_host ||
-           (world->out_hosts >> host & 1u) != 0;
+           host_set_has(&world->out_hosts, host);
 }
 
 static inline uint64_t world_now_us(const struct world *world)

@@ -76,7 +76,7 @@ void impostor_overhear(struct host *host, const struct effect *send)
     if (question->request_id != send->send.request_id) {
         *question = (struct impostor_question){.request_id = send->send.request_id};
     }
-    question->asked |= 1u << send->send.node;
+    host_set_add(&question->asked, send->send.node);
     if (!strikes(host, FORGED_PERMILLE)) {
         return;
     }
@@ -101,7 +101,7 @@ static bool is_impostor(struct host *host, uint16_t node, const struct input *in
     }
     return forged->type == MESSAGE_RELAYED
                ? !id_equal(cluster_host_id(cluster, node), &forged->relayed.host)
-               : (question->asked >> node & 1u) == 0;
+               : !host_set_has(&question->asked, node);
 }
 
 void impostor_step(struct host *host, const struct input *input)

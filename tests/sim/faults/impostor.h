@@ -8,6 +8,7 @@
 #define COLUMBA_SIM_IMPOSTOR_H
 
 #include "node/core/effect.h"
+#include "tests/sim/host_set.h"
 #include "tests/sim/random.h"
 
 /* By their places in the core's table; the questions of the others are left alone. */
@@ -20,7 +21,7 @@ struct impostor {
     struct random random;
     struct impostor_question {
         uint64_t request_id;
-        uint32_t asked; /* bitmap over hosts */
+        struct host_set asked;
     } questions[IMPOSTOR_OPERATIONS];
 };
 

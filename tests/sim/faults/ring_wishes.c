@@ -7,18 +7,19 @@
 #define MOVE_PERMILLE 300u
 #define REGRET_ALL_PERMILLE 300u
 
-uint32_t ring_wishes_newcomers(const struct world *world, struct random *random)
+struct host_set ring_wishes_newcomers(const struct world *world, struct random *random)
 {
     const struct topology *all = world->topology;
     const uint32_t first = (uint32_t)random_under(random, all->node_count);
     uint32_t wanted = (uint32_t)random_between(random, 2, 3);
-    uint32_t taken[DATACENTERS_MAX] = {0}, hosts = 0;
+    uint32_t taken[DATACENTERS_MAX] = {0};
+    struct host_set hosts = {0};
     for (uint32_t i = 0; i < all->node_count && wanted > 0; i++) {
         const uint32_t host = (first + i) % all->node_count;
         const uint8_t at = all->nodes[host].datacenter;
         if (all->datacenters[at].node_count - taken[at] > factors_most(all, at)) {
             taken[at]++;
-            hosts |= 1u << host;
+            host_set_add(&hosts, (uint16_t)host);
             wanted--;
         }
     }
@@ -61,13 +62,14 @@ static bool is_any_possible(const struct topology *now, struct ring_wishes *wish
 }
 
 /* Some of them cannot go along: too many leave, or one is to move as well. */
-bool ring_wishes_draw(const struct world *world, const struct topology *now, uint32_t joining,
-                      uint32_t leaving, struct random *random, struct ring_wishes *out_wishes)
+bool ring_wishes_draw(const struct world *world, const struct topology *now,
+                      struct host_set joining, uint32_t leaving, struct random *random,
+                      struct ring_wishes *out_wishes)
 {
     const uint32_t first = (uint32_t)random_under(random, now->node_count);
     out_wishes->count = 0;
     for (uint16_t i = 0; i < world->topology->node_count; i++) {
-        if ((joining >> i & 1u) != 0) {
+        if (host_set_has(&joining, i)) {
             join_add(world->topology, i, random, out_wishes);
         }
     }

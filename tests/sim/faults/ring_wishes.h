@@ -15,11 +15,12 @@ struct ring_wishes {
     uint32_t count;
 };
 
-/* Hosts that the first ring can do without, as a bitmap: up to three. */
-uint32_t ring_wishes_newcomers(const struct world *world, struct random *random);
-/* `joining`: a bitmap of hosts; `leaving`: how many are to. False: none of it can be had. */
-bool ring_wishes_draw(const struct world *world, const struct topology *now, uint32_t joining,
-                      uint32_t leaving, struct random *random, struct ring_wishes *out_wishes);
+/* Hosts that the first ring can do without: up to three. */
+struct host_set ring_wishes_newcomers(const struct world *world, struct random *random);
+/* `leaving`: how many are to. False: none of it can be had. */
+bool ring_wishes_draw(const struct world *world, const struct topology *now,
+                      struct host_set joining, uint32_t leaving, struct random *random,
+                      struct ring_wishes *out_wishes);
 /* Of a ring that changes: all of it, or one node's part. It points into the topology. */
 struct ring_change ring_wishes_regret(const struct topology *now, struct random *random);
 /* How many nodes join, leave or move. */

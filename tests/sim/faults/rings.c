@@ -111,7 +111,7 @@ static void first_make(struct world *world)
     enum columba_error error = document_of(world->topology, &arena, &spec);
     COLUMBA_ASSERT(error == COLUMBA_OK);
     for (uint32_t i = 0; i < spec.node_count; i++) {
-        if ((world->out_hosts >> i & 1u) == 0) {
+        if (!host_set_has(&world->out_hosts, (uint16_t)i)) {
             nodes[count++] = spec.nodes[i];
         }
     }
@@ -132,8 +132,11 @@ struct rings *rings_create(struct world *world)
     random_stream(&rings->random, world->options.seed, STREAM_RINGS);
     rings->host = (uint16_t)random_under(&rings->random, world->plan.node_count);
     rings->gone = NODE_NONE;
-    world->out_hosts =
-        world->plan.has_several ? ring_wishes_newcomers(world, &rings->random) : 1u << rings->host;
+    if (world->plan.has_several) {
+        world->out_hosts = ring_wishes_newcomers(world, &rings->random);
+    } else {
+        host_set_add(&world->out_hosts, rings->host);
+    }
     first_make(world);
     return rings;
 }
@@ -378,7 +381,7 @@ static void take_up(struct host *host)
     host_reload(host);
     if (is_out) {
         trace_note(&world->trace, "host %u has left the ring", host->index);
-        world->out_hosts |= 1u << host->index;
+        host_set_add(&world->out_hosts, host->index);
         return;
     }
     schedule_after(&world->schedule, random_between(&host->random, BACK_MIN_US, BACK_MAX_US),
@@ -480,7 +483,7 @@ static void newcomer_start(struct world *world, uint16_t index)
     host->disk->ring = host->disk->refuses = rings->newest;
     host->disk->settled = 0;
     host->disk->is_rebuilding = rings->gone != NODE_NONE;
-    world->out_hosts &= ~(1u << index);
+    host_set_remove(&world->out_hosts, index);
     host_start(host);
 }
 
@@ -616,7 +619,7 @@ static uint64_t several_begun(struct world *world)
     struct rings *rings = world->rings;
     const struct version *newest = &rings->versions[rings->newest];
     for (uint16_t i = 0; i < newest->topology->node_count; i++) {
-        if ((world->out_hosts >> newest->handles[i] & 1u) != 0) {
+        if (host_set_has(&world->out_hosts, newest->handles[i])) {
             newcomer_start(world, newest->handles[i]);
         }
     }
@@ -662,7 +665,7 @@ static void operator_acts(void *context, uint64_t argument)
 }
 
 /* The ring is at rest. */
-static void several_want(struct world *world, uint32_t joining, uint32_t leaving)
+static void several_want(struct world *world, struct host_set joining, uint32_t leaving)
 {
     struct rings *rings = world->rings;
     const struct topology *now = rings->versions[rings->newest].topology;
@@ -689,7 +692,7 @@ void rings_leave(struct world *world)
 {
     struct rings *rings = world->rings;
     if (world->plan.has_several) {
-        several_want(world, 0, (uint32_t)random_between(&rings->random, 2, 3));
+        several_want(world, (struct host_set){0}, (uint32_t)random_between(&rings->random, 2, 3));
         return;
     }
     rings->goal = GOAL_LEAVE;

@@ -34,7 +34,7 @@
 #include "tests/sim/faults/upgrades.h"
 #include "tests/sim/world.h"
 
-#define HOST_LINKS_MAX 256u
+#define HOST_LINKS_MAX (4u * HOSTS_MAX + 256u)
 /* Sends that came in lately: so many may be waiting for their answer at once. */
 #define HOST_SENDS_REMEMBERED 64u
 /* Clients' requests whose answers are waited for; more are not watched. */
@@ -164,7 +164,7 @@ struct host {
     bool is_peer_alive[HOSTS_MAX];
     bool is_listening; /* the others have nothing against its directory, as far as they are there */
     bool is_refused;   /* they have: the process ends with this turn */
-    uint32_t peers_asked; /* bitmap over nodes: who answered a greeting, or could not be reached */
+    struct host_set peers_asked; /* who answered a greeting, or could not be reached */
 
     struct host_send sends[HOST_SENDS_REMEMBERED];
     uint32_t send_next;

@@ -11,12 +11,12 @@
 #include "base/assert.h"
 
 #define ADMISSION_WAIT_US (3u * (uint64_t)MICROSECONDS_PER_SECOND)
-
-_Static_assert(HOSTS_MAX <= 32, "a bitmap over nodes has 32 bits");
+/* Any number would do, but the runs of recorded seeds depend on it. */
+#define CHANCES_PER_US 16u
 
 void host_directory_make(const struct host *host, struct host_disk *disk, bool accepts_loss)
 {
-    uint64_t chance = world_now_us(host->world) * HOSTS_MAX + host->index;
+    uint64_t chance = world_now_us(host->world) * CHANCES_PER_US + host->index;
     uint64_t unix_ms = UNIX_EPOCH_MS + world_now_us(host->world) / MICROSECONDS_PER_MS;
     disk->identity = (struct data_identity){
         .id = message_id_make(unix_ms, chance, &host->world->topology->nodes[host->index].host_id),
@@ -42,7 +42,8 @@ static void waited_enough(void *context, uint64_t life)
 
 void host_directory_start(struct host *host)
 {
-    host->peers_asked = 1u << host->index;
+    host->peers_asked = (struct host_set){0};
+    host_set_add(&host->peers_asked, host->index);
     host->is_refused = false;
     host->is_listening = host->disk->is_admitted;
     if (!host->is_listening) {
@@ -52,9 +53,9 @@ void host_directory_start(struct host *host)
 
 void host_directory_asked(struct host *host, uint16_t node)
 {
-    uint32_t all = (uint32_t)((UINT64_C(1) << host->world->plan.node_count) - 1);
-    host->peers_asked |= 1u << node;
-    if (host->peers_asked == all && !host->is_listening && !host->is_refused) {
+    host_set_add(&host->peers_asked, node);
+    const bool has_asked_all = host->peers_asked.count == host->world->plan.node_count;
+    if (has_asked_all && !host->is_listening && !host->is_refused) {
         listen_now(host);
     }
 }

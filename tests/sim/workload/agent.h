@@ -14,7 +14,7 @@
 #include "tests/sim/counted_memory.h"
 #include "tests/sim/world.h"
 
-#define AGENT_CONNECTIONS_MAX 256u
+#define AGENT_CONNECTIONS_MAX (2u * HOSTS_MAX + 256u)
 
 struct agent {
     struct world *world;
