@@ -3,6 +3,8 @@
 #include <stdlib.h>
 
 #include "base/assert.h"
+#include "ring/consistency.h"
+#include "tests/sim/host/host.h"
 #include "tests/sim/model/set_history.h"
 #include "tests/sim/workload/caller.h"
 
@@ -77,8 +79,22 @@ static void ask(struct player *player, caller_done done)
     caller_call(&sets->caller, host, &message, TIMEOUT_US, done, player);
 }
 
+/* A node that starts without its disk serves until a peer objects. What it stores is discarded. */
+static bool has_stand_in_disk(const struct world *world)
+{
+    for (uint16_t i = 0; i < world->plan.node_count; i++) {
+        if (world->hosts[i]->lost_disk != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void answer_judge(struct player *player, const struct message *answer)
 {
+    if (player->question.consistency == CONSISTENCY_ONE && has_stand_in_disk(player->sets->world)) {
+        answer = NULL;
+    }
     const char *problem = set_history_answer(&player->sets->history, &player->question, answer);
     if (problem != NULL) {
         findings_add(&player->sets->world->findings, "%s", problem);
