@@ -35,7 +35,7 @@ static bool cell_is_gone(const struct cell *cell, uint64_t unix_ms)
                                         : cell->value.data[0] == WIDE_IS_REMOVED &&
                                               hlc_unix_ms(cell->timestamp) <= unix_ms;
     case COLUMN_WIDE_TRUNCATED:
-        return hlc_unix_ms(bytes_get_u64_be(cell->value.data)) <= unix_ms;
+        return true; /* it goes with the tombstone, however often it was renewed */
     default:
         return false; /* by its rule it stays */
     }

@@ -45,17 +45,32 @@ static void generation_write(struct row_writer *row, uint64_t generation)
                                         .value = slice_of(value, sizeof(value))});
 }
 
-struct slice truncation_mutation(uint64_t stamp, bool begins_generation,
-                                 uint8_t buffer[TRUNCATION_ROW_BYTES])
+static struct slice deletion_make(uint64_t stamp, uint64_t generation,
+                                  uint8_t buffer[TRUNCATION_ROW_BYTES])
 {
     struct row_writer row;
     row_writer_init(&row, buffer, TRUNCATION_ROW_BYTES);
     row_writer_cell(&row, &(struct cell){.column = COLUMN_WIDE_DELETED, .timestamp = stamp});
-    if (begins_generation) {
-        generation_write(&row, stamp);
+    if (generation != 0) {
+        generation_write(&row, generation);
     }
     COLUMBA_ASSERT(!row.writer.failed);
     return row_writer_done(&row);
+}
+
+struct slice truncation_mutation(uint64_t stamp, bool begins_generation,
+                                 uint8_t buffer[TRUNCATION_ROW_BYTES])
+{
+    return deletion_make(stamp, begins_generation ? stamp : 0, buffer);
+}
+
+struct slice truncation_renewal(struct slice stored, uint64_t stamp,
+                                uint8_t buffer[TRUNCATION_ROW_BYTES])
+{
+    COLUMBA_ASSERT(truncation_generation(stored) < stamp);
+    struct cell deleted;
+    const bool has_tombstone = row_find(stored, COLUMN_WIDE_DELETED, &deleted);
+    return deletion_make(has_tombstone ? deleted.timestamp : stamp, stamp, buffer);
 }
 
 struct slice truncation_rebase(struct slice stored, struct slice mutation, uint64_t stamp,

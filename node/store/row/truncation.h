@@ -24,6 +24,10 @@ bool truncation_outdates(struct slice stored, struct slice mutation);
 /* The mutation that deletes a row at `stamp`, and may begin the generation `stamp`. */
 struct slice truncation_mutation(uint64_t stamp, bool begins_generation,
                                  uint8_t buffer[TRUNCATION_ROW_BYTES]);
+/* The mutation that begins the generation `stamp` in an empty row. It keeps the tombstone's time,
+ * so repeated truncations do not keep the row from being purged. */
+struct slice truncation_renewal(struct slice stored, uint64_t stamp,
+                                uint8_t buffer[TRUNCATION_ROW_BYTES]);
 /* What to write in place of a mutation of generation 0 with this timestamp. One from before the
  * truncation has no effect. Empty: no memory. */
 struct slice truncation_rebase(struct slice stored, struct slice mutation, uint64_t stamp,

@@ -114,7 +114,10 @@ static bool row_outlasts(struct core *core, struct slice row, struct slice delet
 }
 
 /* A partition that was first written after the truncation has no older cells, and its GREATEST
- * cells have no timestamp that would show that. */
+ * cells have no timestamp that would show that.
+ *
+ * A row that has a generation gets a new one, even if it is empty. The old one may have dropped the
+ * cells of a put that ran beside its truncation, and would accept a late copy of that put. */
 static void deletions_write(struct core *core, struct visit *visit,
                             const struct partition_row *stored, struct writer *out)
 {
@@ -124,15 +127,21 @@ static void deletions_write(struct core *core, struct visit *visit,
     uint8_t buffer[TRUNCATION_ROW_BYTES];
     packed_reader_init(&reader, visit->packed);
     while (packed_reader_next(&reader, &row)) {
+        const bool may_have_older = stored->since <= stamp;
+        const uint64_t generation = truncation_generation(row.row);
+        const bool renews = may_have_older && generation != 0 && generation < stamp;
         if (wide_row_is_present(row.row, clock_message_ms(core))) {
             const bool begins_generation =
-                stored->since <= stamp && truncation_needs_generation(row.row);
+                renews || (may_have_older && truncation_needs_generation(row.row));
             const struct slice deletion = truncation_mutation(stamp, begins_generation, buffer);
             if (row_outlasts(core, row.row, deletion)) {
                 visit->result->entry.has_later_rows = true;
                 visit->later_rows++;
             }
             row.row = deletion;
+            packed_row_write(out, &row);
+        } else if (renews) {
+            row.row = truncation_renewal(row.row, stamp, buffer);
             packed_row_write(out, &row);
         }
     }

@@ -347,6 +347,37 @@ static void first_and_greatest_columns_start_again(void **state)
     assert_string_equal(shown(ANN), "f=1 g=2 h=3 i=4 ");
 }
 
+static void a_put_that_one_truncation_has_dropped_does_not_return_after_the_next(void **state)
+{
+    (void)state;
+    assert_asked(WRITE(ANN, .key = TEXT("a"), .columns = CITY, .stamp = stamp_next()), COLUMBA_OK);
+    const uint64_t overtaken = stamp_next();
+    const struct wide_batch_row rows[] = {{TEXT("f"), 0, ruled(WIDE_FIRST, "1")},
+                                          {TEXT("g"), 0, ruled(WIDE_GREATEST, "2")}};
+    const struct message *put = WRITE(ANN, .rows = batch_of(rows, 2), .stamp = stamp_next());
+    assert_asked(put, COLUMBA_OK);
+    assert_asked(WRITE(ANN, .key = TEXT("g"), .columns = CITY, .stamp = stamp_next()), COLUMBA_OK);
+    clear(overtaken, false);
+    assert_string_equal(shown(ANN), "g=Lima ");
+    clear(stamp_next(), false);
+    assert_asked(put, COLUMBA_OK);
+    assert_string_equal(shown(ANN), "");
+}
+
+static void truncations_do_not_keep_an_empty_row_from_being_purged(void **state)
+{
+    (void)state;
+    const struct id ann = id_of(ANN);
+    assert_asked(WRITE(ANN, .key = TEXT("a"), .columns = ruled(WIDE_FIRST, "1")), COLUMBA_OK);
+    clear(stamp_next(), false);
+    const struct message_collect collect = {
+        .conversation = ann, .table = TABLE_WIDE, .ids = TEXT("\1a"), .unix_ms = solo.unix_ms};
+    clear(stamp_next(), false);
+    assert_peer_asked(MESSAGE(COLLECT, .collect = collect), COLUMBA_OK);
+    assert_int_equal(
+        stored_cell(PARTITION_WIDE, ann, TABLE_WIDE, TEXT("a"), COLUMN_WIDE_TRUNCATED).column, 0);
+}
+
 static void a_late_copy_of_a_drop_deletes_nothing_new(void **state)
 {
     (void)state;
@@ -438,6 +469,8 @@ int main(void)
         TEST(a_name_is_purged_only_after_its_rows),
         TEST(a_large_partition_is_counted_and_cleared_in_steps),
         TEST(first_and_greatest_columns_start_again),
+        TEST(a_put_that_one_truncation_has_dropped_does_not_return_after_the_next),
+        TEST(truncations_do_not_keep_an_empty_row_from_being_purged),
         TEST(a_late_copy_of_a_drop_deletes_nothing_new),
         TEST(generations_merge_in_any_order),
         TEST(a_walk_rests_while_clients_are_delayed),
