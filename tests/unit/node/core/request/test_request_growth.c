@@ -248,7 +248,8 @@ static void row_samples_add(void)
     SAMPLE(WIDE_WRITE, wide_write, rows, TEXT("ann"), .columns = city);
     SAMPLE(WIDE_READ, wide_read, .partition = rows);
     SAMPLE(WIDE_CHANGE, wide_change, rows, TEXT("ben"), .columns = city);
-    SAMPLE(PARTITIONS_READ, partitions_read, PARTITIONS_OF_TABLE, TEXT("\1t"));
+    SAMPLE(PARTITIONS_READ, partitions_read, .selection = PARTITIONS_OF_TABLE,
+           .tables = TEXT("\1t"));
     SAMPLE(TABLE_CLEAR, table_clear, TEXT("t"), .stamp = hlc_of_unix_ms(solo.unix_ms));
     SAMPLE(WIDE_CLEAR, wide_clear, rows, .stamp = hlc_of_unix_ms(solo.unix_ms));
 }

@@ -74,7 +74,7 @@ static struct slice numbered(unsigned first, unsigned count)
 static const char *shown(struct slice name)
 {
     static char text[256];
-    const struct message *answer = ask(MESSAGE(WIDE_READ, .wide_read = {id_of(name)}));
+    const struct message *answer = ask(MESSAGE(WIDE_READ, .wide_read = {.partition = id_of(name)}));
     assert_int_equal(answer->type, MESSAGE_WIDE_PAGE);
     struct writer writer = writer_of((uint8_t *)text, sizeof(text));
     for (uint32_t i = 0; i < answer->wide_page.row_count; i++) {
@@ -253,8 +253,9 @@ static void unnamed_partitions_are_found_page_by_page_but_not_columbas_own(void 
     }
     assert_asked(WRITE(ANN, .rows = numbered(0, 40)), COLUMBA_OK);
     assert_asked(WRITE(NAME("mls files\0ann"), .key = TEXT("a"), .columns = CITY), COLUMBA_OK);
-    assert_asked(MESSAGE(WIDE_WRITE, .wide_write = {report_partition(0), TEXT("a"), CITY}),
-                 COLUMBA_OK);
+    assert_asked(
+        MESSAGE(WIDE_WRITE, .wide_write = {report_partition(0), .key = TEXT("a"), .columns = CITY}),
+        COLUMBA_OK);
     assert_asked(MESSAGE(USER_SUSPEND, .user_suspend = {TEXT("cy"), .is_suspended = true}),
                  COLUMBA_OK);
     const struct totals unnamed = count(PARTITIONS_UNNAMED, NOTHING, 2);
