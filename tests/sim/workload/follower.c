@@ -205,8 +205,9 @@ static void step(void *context, uint64_t argument)
             .consistency = follower->is_finishing ? CONSISTENCY_ALL : CONSISTENCY_QUORUM,
             .is_stream = !is_scanning(follower)}};
     if (!world->is_calm && follower->old_page.size > 0 && random_chance(random, MERGE_PERMILLE)) {
-        request = (struct message){.type = MESSAGE_RECORDS_MERGE,
-                                   .records_merge = {follower->old_page, CONSISTENCY_QUORUM}};
+        request = (struct message){
+            .type = MESSAGE_RECORDS_MERGE,
+            .records_merge = {follower->old_page, .consistency = CONSISTENCY_QUORUM}};
         follower->old_page.size = 0;
     }
     caller_call(&follower->caller, host, &request, CALL_TIMEOUT_US, responded, follower);
