@@ -458,10 +458,21 @@ static void poll_look(struct client *client, struct connection *connection)
     }
 }
 
+static void pages_look(struct client *client, struct connection *connection)
+{
+    const uint64_t overdue_ms = heartbeat_overdue_ms(client, connection);
+    if (client->now_ms >= overdue_ms) {
+        connection_mark_stalled(client, connection);
+    } else if (overdue_ms != UINT64_MAX) {
+        connection_watch(client, connection);
+    }
+}
+
 /* Hedged requests have left the connection, so no timeout of theirs would find it silent. */
 static void stall_look(struct client *client, struct connection *connection)
 {
     if (!connection->is_stalled) {
+        pages_look(client, connection);
         return;
     }
     const uint64_t stalled_ms = client->now_ms - connection->stalled_since_ms;

@@ -129,6 +129,8 @@ struct connection {
     uint32_t protocol_max; /* the newest that the node knows */
     uint64_t silent_since_ms;
     uint64_t stalled_since_ms;
+    uint64_t paged_ms;    /* when a long poll last brought events; 0: never */
+    uint32_t page_gap_ms; /* the mean time between those; 0: not known */
     uint64_t slow_until_ms;
     uint64_t retire_by_ms; /* not 0: it takes no new requests, and is replaced by then */
     uint64_t redial_after_ms;
@@ -336,6 +338,10 @@ void connections_bootstrap(struct client *client);
 /* How long the connection may be quiet before a PING, and how long the PING may take. */
 uint32_t heartbeat_quiet_ms(const struct client *client, const struct connection *connection);
 uint32_t heartbeat_timeout_ms(const struct client *client);
+/* A long poll has brought events. */
+void heartbeat_note_page(const struct client *client, struct connection *connection);
+/* When its silence counts as a stall; UINT64_MAX: its pages are too rare to tell. */
+uint64_t heartbeat_overdue_ms(const struct client *client, const struct connection *connection);
 
 /* overflow.c */
 /* For a long poll: `routed`, or another connection to its node, which may not be open yet. */

@@ -191,6 +191,10 @@ void connection_watch(struct client *client, struct connection *connection)
     if (connection->is_stalled && client->now_ms < stuck_ms && stuck_ms < due_ms) {
         due_ms = stuck_ms;
     }
+    const uint64_t overdue_ms = heartbeat_overdue_ms(client, connection);
+    if (!connection->is_stalled && overdue_ms < due_ms) {
+        due_ms = overdue_ms;
+    }
     if (connection->state == CONNECTION_READY && due_ms < connection->due_ms) {
         link_due(client, connection, due_ms);
     }

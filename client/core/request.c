@@ -135,6 +135,7 @@ static void request_succeed(struct client *client, struct client_request *reques
     if (answer != NULL && answer->type == MESSAGE_SYNC_EVENTS &&
         answer->sync_events.event_count > 0) {
         connections_note_activity(client);
+        heartbeat_note_page(client, connection_of(client, request->connection));
     }
     request_finish(client, request);
 }

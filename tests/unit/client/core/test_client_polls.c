@@ -470,6 +470,48 @@ static void a_poll_leaves_a_frozen_node_also_when_all_have_been_stuck_lately(voi
     assert_int_not_equal(poll_node(), node);
 }
 
+static void pages_come(unsigned count, uint64_t gap_ms)
+{
+    const struct message_sync_event event = {0};
+    const struct message_position position = {0};
+    const struct message page = {
+        .type = MESSAGE_SYNC_EVENTS,
+        .sync_events = {
+            .events = &event, .event_count = 1, .positions = &position, .position_count = 1}};
+    next_page_ask();
+    for (unsigned i = 0; i < count; i++) {
+        world_run(&world, gap_ms);
+        receive(polled.id, &page);
+        assert_int_equal(polls[0].error.code, COLUMBA_OK);
+        next_page_ask();
+    }
+}
+
+static void polls_leave_a_node_whose_steady_pages_stop_because_it_is_frozen(void **state)
+{
+    (void)state;
+    const unsigned node = hedging_device_polls();
+    devices_poll(1, 100);
+    pages_come(30, 20);
+    pings = 0;
+    pages_come(100, 20);
+    assert_in_range(pings, 0, 2 * (NODES - 1)); /* the heartbeats of the other nodes */
+    world.nodes[node].is_mute = true;
+    world_run(&world, 80 + STUCK_MIN_MS);
+    assert_all_wait_elsewhere(101, node);
+}
+
+static void the_end_of_steady_pages_costs_few_pings_and_moves_no_poll(void **state)
+{
+    (void)state;
+    const unsigned node = hedging_device_polls();
+    devices_poll(1, 100);
+    const unsigned usual = pings_in_a_minute();
+    pages_come(30, 20);
+    assert_in_range(pings_in_a_minute(), usual, usual + 10);
+    assert_int_equal(poll_node(), node);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, start, end)
 
 int main(void)
@@ -490,6 +532,8 @@ int main(void)
         TEST(all_polls_leave_a_node_as_soon_as_a_request_finds_it_frozen),
         TEST(a_device_connects_to_another_replica_to_leave_a_frozen_node),
         TEST(a_short_pause_moves_no_poll),
+        TEST(polls_leave_a_node_whose_steady_pages_stop_because_it_is_frozen),
+        TEST(the_end_of_steady_pages_costs_few_pings_and_moves_no_poll),
         TEST(a_session_leaves_a_stuttering_node_once_and_returns_when_it_is_well),
         TEST(a_poll_leaves_a_node_that_answers_pings_but_serves_slowly),
         TEST(a_poll_leaves_a_frozen_node_also_when_all_have_been_stuck_lately),
