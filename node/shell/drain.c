@@ -1,5 +1,6 @@
 #include "node/shell/drain.h"
 
+#include "base/assert.h"
 #include "node/core/task/repair/scrub.h"
 #include "node/shell/maintenance/job.h"
 #include "node/shell/node.h"
@@ -114,11 +115,36 @@ static void flush_begin(struct node *node)
 }
 
 /* What came for users goes from memory into their logs, a part in each turn. */
-static void events_fold(struct node *node)
+static void events_fold(struct node *node, unsigned steps)
 {
-    for (unsigned i = 0; i < DRAIN_FOLDS && core_unfolded(node->core) > 0; i++) {
+    for (unsigned i = 0; i < steps && core_unfolded(node->core) > 0; i++) {
         turn_event(node, &(struct event){.type = EVENT_FOLD});
     }
+}
+
+static void prepare_fired(uv_timer_t *timer)
+{
+    struct node *node = timer->data;
+    COLUMBA_ASSERT(node->mode == NODE_NORMAL);
+    turn_begin(node);
+    if (node_now_ms(node) >= node->drain.prepared_by_ms) {
+        uv_timer_stop(timer);
+    }
+    events_fold(node, DRAIN_PREPARE_FOLDS);
+}
+
+bool drain_prepare(struct node *node)
+{
+    struct drain *drain = &node->drain;
+    COLUMBA_ASSERT(node->mode == NODE_NORMAL);
+    if (core_unfolded(node->core) <= DRAIN_PREPARED_EVENTS) {
+        return true;
+    }
+    if (drain->prepared_by_ms == 0) {
+        drain->prepared_by_ms = node_now_ms(node) + DRAIN_PREPARE_MS;
+        uv_timer_start(&drain->poll, prepare_fired, 0, DRAIN_POLL_MS);
+    }
+    return node_now_ms(node) >= drain->prepared_by_ms;
 }
 
 /* Requests first, then users' logs, then the flush, then (if the node is to end) the last answers.
@@ -135,7 +161,7 @@ static void poll_fired(uv_timer_t *timer)
         bool is_quiet = core_in_flight(node->core) == 0 && !node->committer.is_busy &&
                         !core_has_writes(node->core);
         if (is_quiet && core_unfolded(node->core) > 0) {
-            events_fold(node);
+            events_fold(node, DRAIN_FOLDS);
             is_quiet = false;
         }
         if (is_quiet && scrub_close(node->core)) {

@@ -20,6 +20,12 @@
 #define DRAIN_POLL_MS 10u
 /* Steps of folding between two looks. */
 #define DRAIN_FOLDS 16u
+/* The same while the node still serves: few enough to delay no request noticeably. */
+#define DRAIN_PREPARE_FOLDS 2U
+/* A drain folds so many events with one commit. */
+#define DRAIN_PREPARED_EVENTS 1024U
+/* Events may arrive faster than they are folded, and other nodes wait for their turn. */
+#define DRAIN_PREPARE_MS 10000U
 /* How long the last answers have to leave, and the other sides to close: closing with unread input
  * would reset the connection and take the answers with it. */
 #define DRAIN_OUTPUT_MS 500u
@@ -43,6 +49,7 @@ struct drain_table {
 struct drain {
     const struct drain_table *table;
     uv_timer_t poll;
+    uint64_t prepared_by_ms; /* 0: drain_prepare has had nothing to do */
     uint64_t begun_ms;
     uint64_t output_until_ms;
     uint64_t requests_left;    /* when the waiting ended */
@@ -55,6 +62,9 @@ struct drain {
 void drain_init(struct node *node, const struct drain_table *table);
 void drain_close(struct node *node);
 
+/* Folds ahead of a reload, while the node serves, because waiting devices get nothing during the
+ * drain. Call it until it returns true. */
+bool drain_prepare(struct node *node);
 /* From a signal or node_stop. */
 void drain_stop(struct node *node);
 /* From the admin command, which is answered when it is done. */

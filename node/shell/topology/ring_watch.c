@@ -284,7 +284,9 @@ void ring_look(struct node *node)
         progress_keep(node);
         break;
     case KEEPER_TAKE_UP:
-        take_up(node);
+        if (drain_prepare(node)) {
+            take_up(node);
+        }
         break;
     case KEEPER_PROPOSE:
     case KEEPER_TAKE_BACK:

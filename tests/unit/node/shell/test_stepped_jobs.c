@@ -476,6 +476,33 @@ static void a_node_that_is_stopped_as_it_starts_again_ends_in_order_and_for_good
     assert_int_equal(flushes, 1);
 }
 
+static void a_node_folds_its_backlog_while_it_serves_and_only_then_reloads(void **state)
+{
+    (void)state;
+    struct shell_client client;
+    uint8_t buffer[256];
+    node_begin("");
+    shell_client_connect(&client, stepped.nodes[0].port);
+    for (unsigned i = 0; core_unfolded(stepped.nodes[0].node->core) <= DRAIN_PREPARED_EVENTS; i++) {
+        char name[16];
+        assert_in_range(i, 0, DRAIN_PREPARED_EVENTS);
+        snprintf(name, sizeof name, "%u", i);
+        shell_conversation_create(&client, name, name, text_of("other %u", i));
+        const struct message send = shell_send_make(name, name, "hello", buffer);
+        assert_int_equal(shell_client_ask(&client, &send).status.error, COLUMBA_OK);
+    }
+    shell_client_close(&client);
+    stepped_order(&client, 0, "keyspace create other");
+    for (unsigned ms = 0; core_unfolded(stepped.nodes[0].node->core) > DRAIN_PREPARED_EVENTS;
+         ms++) {
+        assert_in_range(ms, 0, 10000);
+        stepped_pass(1);
+    }
+    assert_int_equal(logged(0, "rejecting new requests"), 0);
+    await_rest(0, 2);
+    shell_client_close(&client);
+}
+
 static void what_came_for_users_is_folded_before_the_end(void **state)
 {
     (void)state;
@@ -618,6 +645,7 @@ int test_stepped_jobs(void)
         STEPPED_TEST(who_stops_a_node_twice_does_not_wait),
         STEPPED_TEST(a_node_that_only_starts_again_does_not_flush),
         STEPPED_TEST(a_node_that_is_stopped_as_it_starts_again_ends_in_order_and_for_good),
+        STEPPED_TEST(a_node_folds_its_backlog_while_it_serves_and_only_then_reloads),
         STEPPED_TEST(what_came_for_users_is_folded_before_the_end),
         STEPPED_TEST(a_node_that_is_stopped_twice_while_it_flushes_is_not_said_to_be_drained),
         STEPPED_TEST(who_has_ordered_a_drain_is_answered_though_the_node_is_stopped_meanwhile),
