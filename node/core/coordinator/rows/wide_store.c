@@ -85,11 +85,30 @@ static void next_row_purge(struct core *core, struct op *op)
     attempt_begin(core, op);
 }
 
+static void replicas_write(struct core *core, struct op *op, bool is_repair, op_next *done)
+{
+    const struct storing *storing = op->request;
+    const struct partition partition =
+        partition_of(&core->cluster, PARTITION_WIDE, &storing->partition);
+    const struct message_write write = {.packed = storing->packed, .is_repair = is_repair};
+    write_start(core, op, &partition, &write, level_for_writing(core, op, &storing->partition),
+                done);
+}
+
+/* What one replica has accepted before its fence survives the purge, so the others must take it. */
+static bool has_passed_a_fence(const struct op *op)
+{
+    return op->status.error == ERR_OUTCOME_UNKNOWN && op->write->verdict == ERR_TOO_LATE &&
+           op->write->acked != 0;
+}
+
 static void attempt_done(struct core *core, struct op *op)
 {
     struct storing *storing = op->request;
     storing->may_be_stored = storing->may_be_stored || op->status.outcome_unknown;
-    if (op->status.error != ERR_TOO_LARGE || core->format < PURGE_SINCE) {
+    if (has_passed_a_fence(op)) {
+        replicas_write(core, op, true, storing_end);
+    } else if (op->status.error != ERR_TOO_LARGE || core->format < PURGE_SINCE) {
         storing_end(core, op);
     } else if (storing->attempts == ATTEMPTS_MAX) {
         overload_report(core, op);
@@ -104,10 +123,7 @@ static void attempt_begin(struct core *core, struct op *op)
     struct storing *storing = op->request;
     COLUMBA_ASSERT(storing->attempts < ATTEMPTS_MAX);
     storing->attempts++;
-    const struct partition partition =
-        partition_of(&core->cluster, PARTITION_WIDE, &storing->partition);
-    write_start(core, op, &partition, &(struct message_write){.packed = storing->packed},
-                level_for_writing(core, op, &storing->partition), attempt_done);
+    replicas_write(core, op, false, attempt_done);
 }
 
 void wide_store(struct core *core, struct op *op, const struct id *partition, struct slice packed,

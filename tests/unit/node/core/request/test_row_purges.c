@@ -129,6 +129,7 @@ static void a_set_keeps_exactly_its_live_elements(void **state)
 enum { CALL_OTHER, CALL_EARLY, CALL_READ };
 
 static struct {
+    enum consistency level;
     bool is_acknowledged;
     bool is_shown;
 } early;
@@ -138,6 +139,7 @@ static void early_answered(void *context, uint64_t call, const struct message *m
     (void)context;
     if (call == CALL_EARLY) {
         early.is_acknowledged = message->status.error == COLUMBA_OK;
+        assert_true(early.level == CONSISTENCY_ONE || !message->status.outcome_unknown);
     } else if (call == CALL_READ) {
         assert_int_equal(message->type, MESSAGE_WIDE_PAGE);
         early.is_shown = message->wide_page.row_count == 1;
@@ -155,8 +157,27 @@ static void column_write(uint64_t call, const struct wide_column *column, uint64
                        .key = slice_of_text("row"),
                        .columns = writer_done(&columns),
                        .stamp = hlc_of_unix_ms(race_unix_ms(the_race.world) - age_ms),
-                       .consistency = call == CALL_EARLY ? CONSISTENCY_ONE : CONSISTENCY_ALL}};
+                       .consistency = call == CALL_EARLY ? early.level : CONSISTENCY_ALL}};
     race_ask(the_race.world, call == CALL_EARLY ? 1 : 0, call, &write);
+}
+
+/* The early write's parcels begin at `first`. */
+static void one_replica_gets_it_late(uint32_t first)
+{
+    struct race_world *world = the_race.world;
+    while (race_parcels(world) > first + 1) {
+        if (!race_lose(world, first)) {
+            assert_true(race_lose(world, first + 1));
+        }
+    }
+    race_deliver_late(world, first, others_overtake);
+}
+
+static void it_overtakes_the_purge(uint32_t first)
+{
+    while (race_parcels(the_race.world) > first) {
+        race_deliver(the_race.world, first);
+    }
 }
 
 /* The early write comes so many steps into a purge. False: the purge was over by then. */
@@ -189,12 +210,7 @@ static bool early_write_races(uint32_t steps)
     const uint32_t before = race_parcels(world);
     const struct slice name = slice_of_text("w");
     column_write(CALL_EARLY, &(struct wide_column){.kind = WIDE_LAST, .name = name}, 200);
-    while (race_parcels(world) > before + 1) {
-        if (!race_lose(world, before)) {
-            assert_true(race_lose(world, before + 1));
-        }
-    }
-    race_deliver_late(world, before, others_overtake);
+    (early.level == CONSISTENCY_ONE ? one_replica_gets_it_late : it_overtakes_the_purge)(before);
     race_settle(world);
     const struct message read = {
         .type = MESSAGE_WIDE_READ,
@@ -208,9 +224,9 @@ static bool early_write_races(uint32_t steps)
     return is_purging;
 }
 
-static void a_write_at_one_is_kept_or_rejected_at_each_step_of_a_purge(void **state)
+static void each_step_race(enum consistency level)
 {
-    (void)state;
+    early.level = level;
     uint32_t kept = 0;
     uint32_t steps = 0;
     for (bool is_purging = true; is_purging; steps++) {
@@ -222,12 +238,25 @@ static void a_write_at_one_is_kept_or_rejected_at_each_step_of_a_purge(void **st
     assert_in_range(kept, 1, steps - 1);
 }
 
+static void a_write_at_one_is_kept_or_rejected_at_each_step_of_a_purge(void **state)
+{
+    (void)state;
+    each_step_race(CONSISTENCY_ONE);
+}
+
+static void a_write_that_only_one_replica_takes_before_its_fence_is_acknowledged(void **state)
+{
+    (void)state;
+    each_step_race(CONSISTENCY_QUORUM);
+}
+
 int main(int argc, char **argv)
 {
     races_choose(argc, argv, 100);
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_set_keeps_exactly_its_live_elements),
         cmocka_unit_test(a_write_at_one_is_kept_or_rejected_at_each_step_of_a_purge),
+        cmocka_unit_test(a_write_that_only_one_replica_takes_before_its_fence_is_acknowledged),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
