@@ -18,6 +18,7 @@
 struct player {
     struct sets *sets;
     struct set_question question;
+    const struct host *coordinator;
     bool is_busy;
 };
 
@@ -76,23 +77,15 @@ static void ask(struct player *player, caller_done done)
     const struct message message = set_question_ask(&sets->history, &player->question);
     const uint16_t host = (uint16_t)random_under(&sets->random, sets->world->plan.node_count);
     player->is_busy = true;
+    player->coordinator = sets->world->hosts[host];
     caller_call(&sets->caller, host, &message, TIMEOUT_US, done, player);
-}
-
-/* A node that starts without its disk serves until a peer objects. What it stores is discarded. */
-static bool has_stand_in_disk(const struct world *world)
-{
-    for (uint16_t i = 0; i < world->plan.node_count; i++) {
-        if (world->hosts[i]->lost_disk != NULL) {
-            return true;
-        }
-    }
-    return false;
 }
 
 static void answer_judge(struct player *player, const struct message *answer)
 {
-    if (player->question.consistency == CONSISTENCY_ONE && has_stand_in_disk(player->sets->world)) {
+    /* A node that starts without its disk serves its own clients until a peer objects. What it
+     * stores is discarded. */
+    if (player->question.consistency == CONSISTENCY_ONE && player->coordinator->lost_disk != NULL) {
         answer = NULL;
     }
     const char *problem = set_history_answer(&player->sets->history, &player->question, answer);
