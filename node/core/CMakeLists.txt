@@ -57,6 +57,7 @@ columba_unit_test(repair_map LIBS columba_core
 columba_unit_test(settle LIBS columba_core)
 columba_race_test(streaming)
 columba_race_test(clean)
+columba_race_test(erase_batch)
 columba_race_test(taken_back)
 columba_race_test(acceptors)
 columba_race_test(makers)

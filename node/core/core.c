@@ -43,6 +43,7 @@
 #include "node/core/task/delivery/push.h"
 #include "node/core/task/delivery/takeover.h"
 #include "node/core/task/cleanup/change_trim.h"
+#include "node/core/task/cleanup/erase_batch.h"
 #include "node/core/task/cleanup/trim.h"
 
 /* With nothing due, the core still wants to look this often. */
@@ -308,6 +309,11 @@ void core_turn_end(struct core *core)
 
 bool core_effect_next(struct core *core, struct effect *out_effect)
 {
+    struct erase_batch *erasure = core->erase.batch;
+    const bool takes_notes = erasure != NULL && erasure->notes.is_on;
+    if (takes_notes && erase_notes_effect(&erasure->notes, out_effect)) {
+        return true;
+    }
     if (!effects_next(&core->effects, out_effect)) {
         return false;
     }
@@ -320,6 +326,10 @@ bool core_effect_next(struct core *core, struct effect *out_effect)
         }
         if (core->fingerprints.has_key) {
             fingerprints_write(core, out_effect->write.key, out_effect->write.value);
+        }
+        if (takes_notes && out_effect->type == EFFECT_MERGE) {
+            erase_notes_test(&erasure->notes, &erasure->pass, out_effect->write.key,
+                             out_effect->write.value);
         }
     }
     return true;

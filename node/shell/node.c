@@ -13,6 +13,7 @@
 #include "base/wall_clock.h"
 #include "node/core/machine/keyspace_tokens.h"
 #include "node/core/retune.h"
+#include "node/core/task/cleanup/erase_batch.h"
 #include "node/core/task/thread_backfill.h"
 #include "node/core/task/repair/scrub.h"
 #include "node/core/task/repair/scrub_row.h"
@@ -413,6 +414,9 @@ static enum columba_error state_open(struct node *node, const struct node_option
     }
     error = node->core == NULL ? ERR_NO_MEMORY
                                : tasks_load(core_tasks(node->core), node->engine, wall_clock_ms());
+    if (error == COLUMBA_OK) {
+        error = erase_batch_load(node->core, node->engine);
+    }
     if (error == COLUMBA_OK) {
         error = repair_open(node, options->accepts_data_loss, out_text);
     }

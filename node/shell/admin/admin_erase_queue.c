@@ -145,8 +145,8 @@ struct erase_request *erase_queue_request(const struct call *call, enum erase_re
         request_refuse(node, call->request, ERR_SHUTTING_DOWN, "");
         return NULL;
     }
-    struct erase_request *request =
-        erase_queue_join(node) == NULL ? NULL : erase_request_start(node->core, kind, order);
+    (void)erase_queue_join(node);
+    struct erase_request *request = erase_request_start(node->core, kind, order);
     if (request == NULL) {
         request_refuse(node, call->request, ERR_OVERLOADED,
                        "too many erasure requests are in flight on this node: repeat it later");

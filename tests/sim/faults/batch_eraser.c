@@ -4,7 +4,9 @@
 #include <stdlib.h>
 
 #include "base/assert.h"
+#include "node/core/machine/partition.h"
 #include "node/core/machine/tasks.h"
+#include "node/core/state.h"
 #include "node/core/task/cleanup/erase.h"
 #include "node/core/task/cleanup/erase_batch.h"
 #include "node/core/task/cleanup/erase_request.h"
@@ -22,6 +24,8 @@
 #define STEP_US 200000U
 #define DELAY_MS 2000U
 #define SLOW_BYTES_PER_S (64U * KIB)
+/* Low enough that many batches still end with a clean round. */
+#define STRAY_PERMILLE 150U
 
 enum script { MAKE_ARCHIVE, MAKE_ROOM, SEND, IMPORT, SUBMIT };
 
@@ -30,6 +34,7 @@ struct subject {
     char room[sizeof(PREFIX) + 2];
     const char *user;
     struct erasure order;
+    uint32_t batch; /* once it is submitted: no earlier one completes it */
 };
 
 struct batch_eraser {
@@ -74,19 +79,26 @@ static void room_create(struct batch_eraser *eraser, uint16_t host, const char *
                                                    .consistency = CONSISTENCY_QUORUM}});
 }
 
-static void message_write(struct batch_eraser *eraser, uint16_t host, const struct subject *subject)
+static struct message_history_row message_make(struct batch_eraser *eraser,
+                                               const struct subject *subject,
+                                               uint8_t bytes[ACTOR_CONTENT_MAX_BYTES])
 {
     const struct content content = {.type = CONTENT_TYPE_TEXT,
                                     .sender = slice_of_text(subject->user),
                                     .body = slice_of_text(subject->name)};
     const struct id sender = id_of_name(ID_USER, content.sender);
-    const struct id room = id_of_name(ID_CONVERSATION, slice_of_text(subject->room));
-    uint8_t bytes[ACTOR_CONTENT_MAX_BYTES];
     content_encode(&content, bytes);
-    const struct message_history_row row = {
+    return (struct message_history_row){
         .message =
             message_id_make(caller_unix_ms(eraser->caller), random_next(eraser->random), &sender),
         .content = slice_of(bytes, content_size(&content))};
+}
+
+static void message_write(struct batch_eraser *eraser, uint16_t host, const struct subject *subject)
+{
+    const struct id room = id_of_name(ID_CONVERSATION, slice_of_text(subject->room));
+    uint8_t bytes[ACTOR_CONTENT_MAX_BYTES];
+    const struct message_history_row row = message_make(eraser, subject, bytes);
     const struct message_inbox_import_row entry = {
         .user = id_of_name(ID_USER, slice_of_text("outsider")),
         .conversation = room,
@@ -109,7 +121,7 @@ static void message_write(struct batch_eraser *eraser, uint16_t host, const stru
 static void request_start(struct batch_eraser *eraser, struct host *host,
                           enum erase_request_kind kind, unsigned index)
 {
-    if (erase_of(host->core)->batch == NULL || erase_of(host->core)->request_count >= 2) {
+    if (erase_of(host->core)->request_count >= 2) {
         return;
     }
     struct erase_request *request =
@@ -140,6 +152,7 @@ static void answer_take(struct batch_eraser *eraser, const struct erase_request 
     const unsigned index = (unsigned)request->asker;
     if (request->kind == ERASE_SUBMIT) {
         if (index == eraser->submitted) {
+            eraser->subjects[index].batch = request->queued_batch;
             eraser->submitted++;
             eraser->script = MAKE_ROOM;
         }
@@ -167,15 +180,65 @@ static bool is_held_back(const struct batch_eraser *eraser, const struct host *h
     return host->index % 2 == 0 && batch->head.stage.phase == PHASE_SWEEP;
 }
 
+/* Gives one replica a message of the subject, as a late repair would. */
+static void stray_write(struct batch_eraser *eraser, struct host *host,
+                        const struct subject *subject)
+{
+    const char *name = subject->order.scope == ERASE_CONVERSATION ? subject->room : ARCHIVE;
+    const struct id room = id_of_name(ID_CONVERSATION, slice_of_text(name));
+    struct row_key key = {.partition = world_id(eraser->world, &room),
+                          .table = TABLE_MESSAGE,
+                          .clustering_size = ID_BYTES};
+    if (!cluster_has_keyspace(&host->core->cluster, &key.partition)) {
+        return;
+    }
+    const struct partition partition = partition_conversation(&host->core->cluster, &key.partition);
+    if (!partition_is_here(&host->core->cluster, &partition)) {
+        return;
+    }
+    uint8_t content[ACTOR_CONTENT_MAX_BYTES];
+    const struct message_history_row message = message_make(eraser, subject, content);
+    key.token = partition.token;
+    clustering_of_id(TABLE_MESSAGE, &message.message, key.clustering);
+    const struct key_bytes key_bytes = row_key_encode(&key);
+
+    uint8_t bytes[2 * ACTOR_CONTENT_MAX_BYTES];
+    struct row_writer row;
+    row_writer_init(&row, bytes, sizeof(bytes));
+    row_writer_cell(&row,
+                    &(struct cell){.column = COLUMN_MESSAGE_CONTENT, .value = message.content});
+    trace_note(&eraser->world->trace, "host %u gets a stray row of %s", host->index, subject->name);
+    (void)batch_merge(host->core, key_slice(&key_bytes), row_writer_done(&row), false);
+    host_effects_drain(host);
+    host_turn_soon(host);
+}
+
+/* A host that drains for a later round has yet to sweep in it, so the batch must erase the row. */
+static void stray_play(struct batch_eraser *eraser, struct host *host)
+{
+    const struct erase_batch *batch = erase_of(host->core)->batch;
+    if (batch->state != BATCH_DRAINING || batch->head.stage.round < 2) {
+        return;
+    }
+    if (host->core->mode != NODE_SERVING || world_is_lost(eraser->world, host->index)) {
+        return;
+    }
+    for (unsigned i = eraser->complete; i < eraser->submitted; i++) {
+        if (eraser->subjects[i].batch == batch->head.stage.batch) {
+            if (random_chance(eraser->random, STRAY_PERMILLE)) {
+                stray_write(eraser, host, &eraser->subjects[i]);
+            }
+            return;
+        }
+    }
+}
+
 /* True: the host has nothing left to do. */
 static bool shell_play(struct batch_eraser *eraser, struct host *host)
 {
     struct erase *erase = erase_of(host->core);
     struct erase_batch *batch =
         erase_batch_configure(host->core, DELAY_MS, eraser->is_finishing ? 0 : SLOW_BYTES_PER_S);
-    if (batch == NULL) {
-        return false;
-    }
     batch->paused_until_ms = is_held_back(eraser, host, batch) ? UINT64_MAX : 0;
     if (batch->state == BATCH_COMPACTION_DUE) {
         erase_batch_compacting(host->core);
@@ -233,6 +296,7 @@ static void step(void *context, uint64_t argument)
     for (uint16_t i = 0; i < (uint16_t)world->plan.node_count; i++) {
         if (host_takes_part(world->hosts[i])) {
             is_idle &= shell_play(eraser, world->hosts[i]) || world_is_lost(world, i);
+            stray_play(eraser, world->hosts[i]);
         }
     }
     is_idle &= eraser->complete == eraser->submitted;

@@ -1,6 +1,7 @@
 /*
  * Background erasure under faults, as a part of --with erase. One subject after the other writes,
  * and is then submitted through any host. Each also gets an imported row that hiding cannot reach.
+ * Between two rounds, a host may get one more row behind its scan.
  * It plays the shell of every host, and sweeps slowly enough for faults to interrupt the passes.
  *
  * From the moment a subject is reported complete, no host that serves may store anything of it.

@@ -9,6 +9,7 @@
 #include "base/limits.h"
 #include "node/core/machine/tasks.h"
 #include "node/core/replica/page/inbox_index.h"
+#include "node/core/task/cleanup/erase_batch.h"
 #include "node/store/engine/id_bound.h"
 #include "tests/sim/faults/scrubs.h"
 
@@ -98,6 +99,8 @@ void host_start(struct host *host)
     warm_state_give(host->warm, host->core);
     host_warm_state_drop(host);
     error = tasks_load(core_tasks(host->core), host->engine, 0);
+    COLUMBA_ASSERT(error == COLUMBA_OK);
+    error = erase_batch_load(host->core, host->engine);
     COLUMBA_ASSERT(error == COLUMBA_OK);
     scrubs_host_load(host);
     host_intake_start(host);

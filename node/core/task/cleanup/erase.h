@@ -35,7 +35,7 @@ struct erase {
     bool is_marked;
     uint64_t save_due_ms;
 
-    struct erase_batch *batch;                          /* NULL until it is configured */
+    struct erase_batch *batch;                          /* NULL until it is loaded */
     struct erase_request *requests[ERASE_REQUESTS_MAX]; /* oldest first */
     uint32_t request_count;
 };

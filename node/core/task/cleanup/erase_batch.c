@@ -29,10 +29,13 @@ static const uint16_t phase_moves[] = {
 
 /* A new stage leads back to BATCH_WAITING, except while the shell has the pass. */
 static const uint16_t batch_moves[] = {
+    [BATCH_LOADED] = SM_TO(BATCH_WAITING),
     [BATCH_WAITING] = SM_TO(BATCH_PREPARING) | SM_TO(BATCH_WAITING),
     [BATCH_PREPARING] = SM_TO(BATCH_DRAINING) | SM_TO(BATCH_SWEEPING) | SM_TO(BATCH_WAITING),
     [BATCH_DRAINING] = SM_TO(BATCH_REPORTING) | SM_TO(BATCH_WAITING),
-    [BATCH_SWEEPING] = SM_TO(BATCH_COMPACTION_DUE) | SM_TO(BATCH_REPORTING) | SM_TO(BATCH_WAITING),
+    [BATCH_SWEEPING] = SM_TO(BATCH_RECHECKING) | SM_TO(BATCH_COMPACTION_DUE) |
+                       SM_TO(BATCH_REPORTING) | SM_TO(BATCH_WAITING),
+    [BATCH_RECHECKING] = SM_TO(BATCH_REPORTING) | SM_TO(BATCH_WAITING),
     [BATCH_COMPACTION_DUE] = SM_TO(BATCH_COMPACTING),
     [BATCH_COMPACTING] = SM_TO(BATCH_REPORTING) | SM_TO(BATCH_PREPARING),
     [BATCH_REPORTING] = SM_TO(BATCH_REPORTED) | SM_TO(BATCH_WAITING),
@@ -121,10 +124,26 @@ static void subjects_clear(struct core *core, struct erase_batch *batch)
     batch->pass.sweep.set = (struct erasures){0};
 }
 
-static void head_adopt(struct core *core, struct erase_batch *batch, const struct erase_head *head)
+/* False: no memory. Notes must go on for as long as the saved progress relies on them. */
+static bool batch_forget(struct core *core, struct erase_batch *batch)
 {
-    if (head->stage.batch != batch->head.stage.batch) {
-        subjects_clear(core, batch);
+    if (batch->notes.is_on && !erase_progress_remove(core)) {
+        return false;
+    }
+    subjects_clear(core, batch);
+    batch->notes = (struct erase_notes){0};
+    batch->round = (struct erase_stage){0};
+    batch->pass.held.count = 0;
+    memset(batch->pass.sweep.counts, 0, sizeof(batch->pass.sweep.counts));
+    return true;
+}
+
+static enum columba_error head_adopt(struct core *core, struct erase_batch *batch,
+                                     const struct erase_head *head)
+{
+    const bool is_over = head->stage.batch != batch->round.batch || head->stage.phase == PHASE_IDLE;
+    if (is_over && !batch_forget(core, batch)) {
+        return ERR_NO_MEMORY;
     }
     if (!erase_stage_equal(&head->stage, &batch->head.stage)) {
         batch_move(batch, BATCH_WAITING);
@@ -134,6 +153,7 @@ static void head_adopt(struct core *core, struct erase_batch *batch, const struc
     batch->head = *head;
     batch->poll_due_ms = core->now_ms + batch->poll_interval_ms;
     batch->poll_interval_ms = MIN(batch->poll_interval_ms * 5 / 4, POLL_MAX_MS);
+    return COLUMBA_OK;
 }
 
 static bool round_is_due(const struct core *core, const struct erase_batch *batch)
@@ -153,13 +173,15 @@ static void head_received(struct core *core, struct op *op)
 {
     struct erase_batch *batch = core->erase.batch;
     struct erase_head head;
-    const enum columba_error error = erasure_head_decode(op, &head);
+    enum columba_error error = erasure_head_decode(op, &head);
+    if (error == COLUMBA_OK) {
+        error = head_adopt(core, batch, &head);
+    }
     if (error != COLUMBA_OK) {
         batch->poll_due_ms = core->now_ms + batch->poll_interval_ms;
         step_end(core, op, error);
         return;
     }
-    head_adopt(core, batch, &head);
     if (round_is_due(core, batch)) {
         const struct erase_stage next = round_next(core, head.stage);
         erasure_stage_write(core, op, &next, stage_written);
@@ -289,12 +311,11 @@ static void round_follow(struct erase_batch *batch)
     if (erase_stage_equal(&round, &batch->round)) {
         return;
     }
-    if (round.batch != batch->round.batch) {
-        batch->pass.held.count = 0;
-        memset(batch->pass.sweep.counts, 0, sizeof(batch->pass.sweep.counts));
-    }
     batch->round = round;
-    erase_pass_restart(&batch->pass, 0);
+    /* PHASE_COMPACT reads no notes, so a node that has missed the round's sweep must scan. */
+    if (!batch->notes.is_on || batch->head.stage.phase == PHASE_COMPACT) {
+        erase_pass_restart(&batch->pass, 0);
+    }
     batch->pass.sweep.has_found = batch->head.stage.phase != PHASE_DRAIN;
     batch->is_compacted = false;
     batch->compacted_count = 0;
@@ -312,12 +333,37 @@ static void task_update(struct core *core, const struct erase_batch *batch)
     }
 }
 
+/* A scan that began without notes has missed writes, so notes wait for the next round's. */
+static bool notes_are_due(const struct core *core, const struct erase_batch *batch)
+{
+    if (batch->notes.is_on || !batch->has_subjects || core->format < ERASE_NOTES_SINCE) {
+        return false;
+    }
+    const struct erase_pass *pass = &batch->pass;
+    return pass->state == PASS_NEW && pass->token == 0 && pass->sweep.set.count > 0;
+}
+
+static void notes_begin(struct core *core, struct op *op, struct erase_batch *batch)
+{
+    COLUMBA_ASSERT(!core->is_rebuilding && !batch->pass.is_scanned);
+    batch->notes.is_on = erase_progress_save_subjects(core);
+    batch->save_due_ms = 0;
+    step_end(core, op, batch->notes.is_on ? COLUMBA_OK : ERR_NO_MEMORY);
+}
+
 static void prepare_step(struct core *core, struct op *op, struct erase_batch *batch)
 {
     const struct erase_stage *stage = &batch->head.stage;
     if (stage->phase != PHASE_DRAIN && !batch->has_subjects) {
         erasure_entries_read(core, op, stage->batch, &batch->last_entry, entries_received);
         return;
+    }
+    if (notes_are_due(core, batch)) {
+        notes_begin(core, op, batch);
+        return;
+    }
+    if (batch->notes.is_on && stage->phase != PHASE_COMPACT) {
+        erase_pass_resume(&batch->pass);
     }
     batch_move(batch, stage->phase == PHASE_DRAIN ? BATCH_DRAINING : BATCH_SWEEPING);
     step_end(core, op, COLUMBA_OK);
@@ -336,20 +382,54 @@ static void drain_step(struct core *core, struct op *op, struct erase_batch *bat
 
 static enum batch_state state_after_pass(const struct erase_batch *batch)
 {
-    const bool needs_compaction = batch->head.stage.phase == PHASE_COMPACT && !batch->is_compacted;
-    return needs_compaction ? BATCH_COMPACTION_DUE : BATCH_REPORTING;
+    if (batch->head.stage.phase == PHASE_COMPACT) {
+        return batch->is_compacted ? BATCH_REPORTING : BATCH_COMPACTION_DUE;
+    }
+    return batch->notes.is_on ? BATCH_RECHECKING : BATCH_REPORTING;
 }
 
 static void pass_step(struct core *core, struct op *op, struct erase_batch *batch)
 {
     if (batch->pass.state == PASS_DONE) {
         batch_move(batch, state_after_pass(batch));
+        erase_notes_rewind(&batch->notes, &batch->pass.sweep);
         step_end(core, op, COLUMBA_OK);
         return;
     }
     erase_pass_step(core, op, &batch->pass);
     const uint64_t due_ms = batch->pass.state == PASS_DONE ? 0 : core->now_ms + SAVE_INTERVAL_MS;
     batch->save_due_ms = MIN(batch->save_due_ms, due_ms);
+}
+
+static void note_received(struct core *core, struct op *op, const struct event *event)
+{
+    struct erase_batch *batch = core->erase.batch;
+    if (event->read_done.error != COLUMBA_OK) {
+        step_end(core, op, event->read_done.error);
+        return;
+    }
+    if (!erase_notes_take(&batch->notes, &batch->pass, event)) {
+        batch_move(batch, BATCH_REPORTING);
+        batch->save_due_ms = 0;
+        step_end(core, op, COLUMBA_OK);
+        return;
+    }
+    if (erase_progress_save(core, op)) {
+        erase_notes_remove_taken(core, &batch->notes);
+    }
+}
+
+static void recheck_step(struct core *core, struct op *op, struct erase_batch *batch)
+{
+    COLUMBA_ASSERT(batch->notes.is_on && batch->pass.is_scanned);
+    if (!erase_sweep_is_done(&batch->pass.sweep)) {
+        erase_sweep_step(core, op, &batch->pass.sweep);
+        return;
+    }
+    op->read_done = note_received;
+    if (!erase_notes_request(core, op, &batch->notes)) {
+        step_end(core, op, ERR_NO_MEMORY);
+    }
 }
 
 static void stage_step(struct core *core, struct op *op, struct erase_batch *batch)
@@ -359,13 +439,15 @@ static void stage_step(struct core *core, struct op *op, struct erase_batch *bat
     task_update(core, batch);
     if (core->now_ms >= batch->save_due_ms ||
         batch->pass.sweep.has_found != batch->is_finding_saved) {
-        erase_progress_save(core, op);
+        (void)erase_progress_save(core, op);
     } else if (batch->state == BATCH_PREPARING) {
         prepare_step(core, op, batch);
     } else if (batch->state == BATCH_DRAINING) {
         drain_step(core, op, batch);
     } else if (batch->state == BATCH_SWEEPING) {
         pass_step(core, op, batch);
+    } else if (batch->state == BATCH_RECHECKING) {
+        recheck_step(core, op, batch);
     } else {
         COLUMBA_ASSERT(batch->state == BATCH_REPORTING);
         report_write(core, op, batch);
@@ -382,10 +464,15 @@ static bool has_work(const struct erase_batch *batch)
     return batch->state != BATCH_WAITING && batch->state != BATCH_REPORTED;
 }
 
+static bool takes_part(const struct erase_batch *batch)
+{
+    return batch != NULL && batch->state != BATCH_LOADED;
+}
+
 uint64_t erase_batch_due_ms(const struct core *core)
 {
     const struct erase_batch *batch = core->erase.batch;
-    if (batch == NULL) {
+    if (!takes_part(batch)) {
         return UINT64_MAX;
     }
     const uint64_t free_ms = MAX(erase_sweep_due_ms(&batch->pass.sweep), batch->paused_until_ms);
@@ -418,11 +505,9 @@ static void task_watch(struct core *core, struct erase_batch *batch)
 static void step_begin(struct core *core, struct op *op, struct erase_batch *batch)
 {
     if (is_with_shell(batch)) {
-        erase_progress_save(core, op);
+        (void)erase_progress_save(core, op);
     } else if (core->now_ms >= batch->poll_due_ms) {
         erasure_head_read(core, op, NULL, head_received);
-    } else if (!batch->is_loaded) {
-        erase_progress_load(core, op);
     } else {
         stage_step(core, op, batch);
     }
@@ -431,11 +516,8 @@ static void step_begin(struct core *core, struct op *op, struct erase_batch *bat
 void erase_batch_tick(struct core *core)
 {
     struct erase_batch *batch = core->erase.batch;
-    if (batch == NULL) {
+    if (!takes_part(batch)) {
         return;
-    }
-    if (core->is_rebuilding) {
-        erase_progress_discard(core);
     }
     task_watch(core, batch);
     if (core->now_ms < erase_batch_due_ms(core)) {
@@ -454,7 +536,7 @@ void erase_batch_tick(struct core *core)
 const char *erase_batch_awaited(const struct core *core)
 {
     const struct erase_batch *batch = core->erase.batch;
-    if (batch == NULL || is_with_shell(batch)) {
+    if (!takes_part(batch) || is_with_shell(batch)) {
         return NULL;
     }
     if (!ring_is_stable(core)) {
@@ -476,20 +558,24 @@ const char *erase_batch_awaited(const struct core *core)
                                   : "the delivery of its hints";
 }
 
+enum columba_error erase_batch_load(struct core *core, struct engine *engine)
+{
+    COLUMBA_ASSERT(core->erase.batch == NULL && core->steps == 0);
+    core->erase.batch = memory_allocate_zero(core->memory, sizeof(*core->erase.batch));
+    return core->erase.batch == NULL ? ERR_NO_MEMORY : erase_progress_load(core, engine);
+}
+
 struct erase_batch *erase_batch_configure(struct core *core, uint64_t delay_ms,
                                           uint64_t bytes_per_s)
 {
     struct erase_batch *batch = core->erase.batch;
-    if (batch == NULL) {
-        batch = memory_allocate_zero(core->memory, sizeof(*batch));
-        if (batch == NULL) {
-            return NULL;
-        }
+    COLUMBA_ASSERT(batch != NULL);
+    if (batch->state == BATCH_LOADED) {
         const bool resumes = task_running(&core->tasks, TASK_ERASE_BATCH) != NULL;
         batch->pass.sweep.mode = SWEEP_BATCH;
         batch->poll_interval_ms = resumes ? POLL_MIN_MS : POLL_MAX_MS;
         batch->poll_due_ms = core->now_ms + batch->poll_interval_ms;
-        core->erase.batch = batch;
+        batch_move(batch, BATCH_WAITING);
     }
     batch->delay_ms = delay_ms;
     batch->pass.sweep.bytes_per_s = bytes_per_s;

@@ -16,10 +16,22 @@ static const uint16_t pass_moves[] = {
     [PASS_DONE] = SM_TO(PASS_NEW),
 };
 
-void erase_pass_restart(struct erase_pass *pass, uint64_t token)
+void erase_pass_resume(struct erase_pass *pass)
 {
     sm_move(&pass->state, pass_moves, PASS_NEW);
+}
+
+void erase_pass_restart(struct erase_pass *pass, uint64_t token)
+{
+    erase_pass_resume(pass);
     pass->token = token;
+    pass->is_scanned = false;
+}
+
+static void pass_end(struct erase_pass *pass)
+{
+    sm_move(&pass->state, pass_moves, PASS_DONE);
+    pass->is_scanned = true;
 }
 
 bool erase_pass_may_run(const struct core *core)
@@ -52,7 +64,11 @@ static void pass_seek(const struct core *core, struct erase_pass *pass, uint64_t
             erase_sweep_seek(sweep, tokens_begin_key(token), tokens_end_key(last));
         }
     }
-    sm_move(&pass->state, pass_moves, is_found ? PASS_SWEEPING : PASS_DONE);
+    if (is_found) {
+        sm_move(&pass->state, pass_moves, PASS_SWEEPING);
+    } else {
+        pass_end(pass);
+    }
 }
 
 static void materialised(struct core *core, struct op *op)
@@ -75,7 +91,9 @@ static void events_materialise(struct core *core, struct op *op, struct erase_pa
         erase_op_end(core, op, &pass->sweep, ERR_OVERLOADED);
         return;
     }
-    if (is_all) {
+    if (is_all && pass->is_scanned) {
+        pass_end(pass);
+    } else if (is_all) {
         pass_seek(core, pass, pass->token);
     }
     op->request = &pass->sweep;
@@ -96,7 +114,7 @@ void erase_pass_step(struct core *core, struct op *op, struct erase_pass *pass)
         if (last < UINT64_MAX) {
             pass_seek(core, pass, last + 1);
         } else {
-            sm_move(&pass->state, pass_moves, PASS_DONE);
+            pass_end(pass);
         }
         erase_op_end(core, op, sweep, COLUMBA_OK);
     }

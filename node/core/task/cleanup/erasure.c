@@ -296,6 +296,21 @@ size_t erasure_mutation_bytes(struct slice row)
     return 2 * row.size + ADDED_BYTES;
 }
 
+static void cells_erase(struct row_writer *out, const struct erasures *erasures,
+                        const struct row_key *key, struct slice row, uint64_t stamp)
+{
+    if (key->table == TABLE_MESSAGE) {
+        message_erase(out, erasures, key, row, stamp);
+    } else if (key->table == TABLE_CONVERSATION &&
+               scope_of(erasures, key, key->partition.bytes) != 0) {
+        conversation_erase(out, row, stamp);
+    } else if (report_is_covered(erasures, key, row)) {
+        row_writer_cell(out, &(struct cell){.column = COLUMN_WIDE_GONE, .timestamp = stamp});
+    } else if (is_ledger_entry(key) && scope_of(erasures, key, key->clustering) != 0) {
+        ledger_entry_erase(out, row);
+    }
+}
+
 struct slice erasure_mutation(const struct erasures *erasures, const struct row_key *key,
                               struct slice row, uint64_t stamp, uint8_t *buffer)
 {
@@ -304,18 +319,22 @@ struct slice erasure_mutation(const struct erasures *erasures, const struct row_
     }
     struct row_writer out;
     row_writer_init(&out, buffer, erasure_mutation_bytes(row));
-    if (key->table == TABLE_MESSAGE) {
-        message_erase(&out, erasures, key, row, stamp);
-    } else if (key->table == TABLE_CONVERSATION &&
-               scope_of(erasures, key, key->partition.bytes) != 0) {
-        conversation_erase(&out, row, stamp);
-    } else if (report_is_covered(erasures, key, row)) {
-        row_writer_cell(&out, &(struct cell){.column = COLUMN_WIDE_GONE, .timestamp = stamp});
-    } else if (is_ledger_entry(key) && scope_of(erasures, key, key->clustering) != 0) {
-        ledger_entry_erase(&out, row);
-    }
+    cells_erase(&out, erasures, key, row, stamp);
     COLUMBA_ASSERT(!out.writer.failed);
     return out.cells > 0 ? row_writer_done(&out) : nothing;
+}
+
+bool erasure_changes_row(const struct erasures *erasures, const struct row_key *key,
+                         struct slice row)
+{
+    if (table_is_erasable(key->table)) {
+        return !row_is_erased(row) && row_is_covered(erasures, key, row);
+    }
+    uint8_t format;
+    struct row_writer out; /* it counts the cells that do not fit */
+    row_writer_init(&out, &format, sizeof(format));
+    cells_erase(&out, erasures, key, row, 0);
+    return out.cells > 0;
 }
 
 /* A tombstone has no name, but the id in its key is bound to the sender. */

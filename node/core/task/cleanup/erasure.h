@@ -41,6 +41,10 @@ size_t erasure_mutation_bytes(struct slice row);
 /* Empty: the row has nothing left to erase. Timestamps are at least `stamp`. */
 struct slice erasure_mutation(const struct erasures *erasures, const struct row_key *key,
                               struct slice row, uint64_t stamp, uint8_t *buffer);
+/* Whether that mutation is not empty. If it is empty for all versions of a row, it is empty for
+ * their merge too. */
+bool erasure_changes_row(const struct erasures *erasures, const struct row_key *key,
+                         struct slice row);
 /* Whether the row may be what a mutation of these erasures has left, so that files may still hold
  * its older versions. */
 bool erasure_has_trace(const struct erasures *erasures, const struct row_key *key,

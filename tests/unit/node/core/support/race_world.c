@@ -8,6 +8,7 @@
 #include "base/hlc.h"
 #include "base/limits.h"
 #include "node/core/machine/tasks.h"
+#include "node/core/task/cleanup/erase_batch.h"
 #include "node/core/warm_state.h"
 #include "node/store/engine/id_bound.h"
 #include "proto/codec.h"
@@ -486,6 +487,8 @@ static void player_start(struct race_world *world, uint16_t node)
     player->core = core_create(memory_system(), &config, world->topology);
     COLUMBA_ASSERT(player->core != NULL);
     error = tasks_load(core_tasks(player->core), player->engine, race_unix_ms(world));
+    COLUMBA_ASSERT(error == COLUMBA_OK);
+    error = erase_batch_load(player->core, player->engine);
     COLUMBA_ASSERT(error == COLUMBA_OK);
     struct event started = {.type = EVENT_STARTED};
     step(world, node, &started);
