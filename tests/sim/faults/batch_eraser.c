@@ -44,6 +44,7 @@ struct batch_eraser {
     struct subject subjects[SUBJECTS_MAX];
     unsigned submitted; /* the script is about the next one */
     unsigned complete;
+    unsigned reread;
     enum script script;
     bool is_calling;
     bool is_finishing;
@@ -270,6 +271,11 @@ static void client_play(struct batch_eraser *eraser, struct host *host)
     const unsigned pending = eraser->submitted - eraser->complete;
     const bool is_resting = eraser->world->is_calm || eraser->is_finishing;
     if (is_resting && !eraser->is_finishing) {
+        /* Before a lost host returns empty, everything is read at QUORUM, receipts too. */
+        if (pending > 0 && eraser->world->lost_host != NODE_NONE) {
+            eraser->reread++;
+            request_start(eraser, host, ERASE_STATUS, eraser->complete + eraser->reread % pending);
+        }
         return;
     }
     if (pending > 0) {

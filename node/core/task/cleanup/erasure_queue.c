@@ -173,13 +173,14 @@ void erasure_receipt_write(struct core *core, struct op *op, const struct erasur
     rows_write(core, op, rows, count, next);
 }
 
-static void rows_read(struct core *core, struct op *op, struct message_read query, op_next *next)
+static void rows_read(struct core *core, struct op *op, struct message_read query,
+                      enum consistency level, op_next *next)
 {
     const struct partition partition = queue_partition(core);
     query.table = TABLE_DEVICE;
     query.limit_rows = PAGE_MAX_ROWS;
     query.limit_bytes = PAGE_MAX_BYTES;
-    read_start(core, op, &partition, &query, CONSISTENCY_QUORUM, next);
+    read_start(core, op, &partition, &query, level, next);
 }
 
 void erasure_head_read(struct core *core, struct op *op, const struct erasure *erasure,
@@ -194,28 +195,35 @@ void erasure_head_read(struct core *core, struct op *op, const struct erasure *e
         writer_sized(&keys, slice_of(key.bytes, ID_BYTES));
     }
     COLUMBA_ASSERT(!keys.failed);
-    rows_read(core, op, (struct message_read){.keys = writer_done(&keys)}, next);
+    rows_read(core, op, (struct message_read){.keys = writer_done(&keys)}, CONSISTENCY_QUORUM,
+              next);
 }
 
 static void page_read(struct core *core, struct op *op, struct id after, struct id end,
-                      op_next *next)
+                      enum consistency level, op_next *next)
 {
     uint8_t begin[ID_BYTES + 1] = {0};
     memcpy(begin, after.bytes, ID_BYTES);
     const struct message_read query = {.begin = slice_of(begin, sizeof(begin)),
                                        .end = slice_of(end.bytes, ID_BYTES)};
-    rows_read(core, op, query, next);
+    rows_read(core, op, query, level, next);
 }
 
 void erasure_reports_read(struct core *core, struct op *op, const struct id *after, op_next *next)
 {
-    page_read(core, op, key_of(KIND_REPORT, *after), (struct id){{KIND_REPORT + 1}}, next);
+    page_read(core, op, key_of(KIND_REPORT, *after), (struct id){{KIND_REPORT + 1}},
+              CONSISTENCY_QUORUM, next);
 }
 
+/* After --accept-data-loss a quorum can miss an entry, whose receipt would still say "complete". */
 void erasure_entries_read(struct core *core, struct op *op, uint32_t batch, const struct id *after,
                           op_next *next)
 {
-    page_read(core, op, entry_key(batch, *after), entry_key(batch + 1, (struct id){{0}}), next);
+    const struct partition partition = queue_partition(core);
+    const bool are_all_up =
+        partition_alive(&core->cluster, &partition) == partition_all(&partition);
+    page_read(core, op, entry_key(batch, *after), entry_key(batch + 1, (struct id){{0}}),
+              are_all_up ? CONSISTENCY_ALL : CONSISTENCY_QUORUM, next);
 }
 
 static struct reader value_of(struct slice row)
