@@ -1,7 +1,7 @@
 columba_library(columba_ring
     SOURCES absence.c allocation_cluster.c allocation_join.c bootstrap.c ring_change.c consistency.c
-        document.c factors.c join.c keyspaces.c moving.c placement.c predecessor.c problem.c ring.c
-        ring_difference.c steps.c token.c topology.c topology_check.c upgrade.c
+        document.c factors.c join.c keyspaces.c moving.c node_set.c placement.c predecessor.c
+        problem.c ring.c ring_difference.c steps.c token.c topology.c topology_check.c upgrade.c
     LIBS columba_base PkgConfig::XXHASH)
 
 columba_unit_test(bootstrap LIBS columba_ring)

@@ -29,7 +29,7 @@ struct replica_set {
     uint8_t former;  /* behind `count`: so many were replicas until now */
     bool is_thinned; /* a factor falls: those that stay have to be given what they lack, too */
     uint8_t variant; /* of the topology: whose factors its quorums go by */
-    uint16_t after;  /* bitmap: those that hold it afterwards; 0: it does not move */
+    uint16_t after;  /* bitmap: those that hold it afterwards; 0: no change runs */
     uint16_t node[REPLICAS_MAX]; /* node indices */
 };
 

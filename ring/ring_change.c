@@ -688,6 +688,27 @@ static enum columba_error next_make(struct making *making, struct topology **out
                : topology_create(making->memory, &making->spec, out_next, making->problem);
 }
 
+/* Its ranges would need every other replica for a quorum, and the change would wait for it. */
+static enum columba_error down_check(const struct topology *now, const struct making *making,
+                                     const struct topology *next)
+{
+    const struct node_set affected = node_set_affected(next);
+    for (uint16_t i = 0; i < now->node_count; i++) {
+        if (!node_set_has(&making->change->down, i)) {
+            continue;
+        }
+        const uint16_t at = topology_node_by_host(next, &now->nodes[i].host_id);
+        if (at != TOPOLOGY_NODE_NONE && node_set_has(&affected, at)) {
+            making->problem->text[0] = '\0';
+            problem_add(making->problem, "the ring cannot be changed now: ");
+            problem_add(making->problem, (const char *)now->nodes[i].name.data);
+            problem_add(making->problem, " cannot be reached: " RING_DOWN_ADVICE);
+            return ERR_UNAVAILABLE;
+        }
+    }
+    return COLUMBA_OK;
+}
+
 /* The only way on from a version in which somebody parts is a FINISH: it has to be possible. */
 static enum columba_error sequel_check(const struct making *making, const struct topology *next)
 {
@@ -712,6 +733,9 @@ enum columba_error ring_change_make(const struct topology *now, const struct rin
         .now = now, .change = change, .memory = memory, .arena = arena, .problem = out_problem};
     struct topology *next = NULL;
     enum columba_error error = next_make(&making, &next);
+    if (error == COLUMBA_OK) {
+        error = down_check(now, &making, next);
+    }
     if (error == COLUMBA_OK && change->kind == RING_ABORT && next->is_parting) {
         error = sequel_check(&making, next);
     }
@@ -739,6 +763,7 @@ struct gathering {
 /* What is refused beside others may be had after them: it is judged when that is over. */
 static void wish_add(struct making *making, struct ring_wish *wish, struct gathering *gathering)
 {
+    const struct topology *now = making->now;
     struct topology *next;
     if (gathering->begun != NULL) {
         making->now = gathering->begun;
@@ -746,7 +771,10 @@ static void wish_add(struct making *making, struct ring_wish *wish, struct gathe
         making->spec = gathering->spec;
     }
     wish->error = next_make(making, &next);
-    if (wish->error == COLUMBA_OK) {
+    if (wish->error == COLUMBA_OK && down_check(now, making, next) != COLUMBA_OK) {
+        wish->error = ERR_UNAVAILABLE;
+        topology_destroy(next);
+    } else if (wish->error == COLUMBA_OK) {
         topology_destroy(gathering->begun);
         *gathering = (struct gathering){.begun = next, .spec = making->spec};
     } else if (wish->error == ERR_INVALID && making->is_along) {

@@ -31,7 +31,12 @@
 #define COLUMBA_RING_RING_CHANGE_H
 
 #include "base/arena.h"
+#include "ring/node_set.h"
 #include "ring/topology.h"
+
+#define RING_DOWN_ADVICE                                                                           \
+    "start it again. If it is permanently lost, replace it with a new node, or remove all lost "   \
+    "nodes (`removenode`)"
 
 enum ring_change_kind {
     RING_JOIN,
@@ -56,6 +61,7 @@ struct ring_change {
     bool accepts_loss; /* … which is known; of a REPLACE too */
     /* REPLACE, by position: others that have lost their data, and are not whole again. */
     uint8_t lacking[NODES_MAX / 8];
+    struct node_set down; /* by position: the change is UNAVAILABLE if it affects one of them */
     const struct topology_node_spec *node; /* JOIN, REPLACE: who comes; only how many tokens */
     uint32_t token_count; /* MOVE: so many, and of all data a share that goes by them */
     uint64_t seed;        /* JOIN, MOVE: of the choice of its tokens */
@@ -111,8 +117,8 @@ enum member_step {
 };
 
 /* What the node has to do now. `views` by the topology's index. Who is not there is waited for
- * while the ring changes, but for one that leaves, if it is the only one, and those that are gone
- * for good. */
+ * if the change affects it (node_set.h), but for one that leaves, if it is the only one, and those
+ * that are gone for good. */
 enum member_step steps_next(const struct topology *topology, uint16_t self,
                             const struct member_view *views);
 /* The first node that has to do something, or to be there, before another one may join, and what;

@@ -43,14 +43,31 @@ static bool is_awaited(const struct topology *topology, uint16_t index,
     return progress_of(view, step) < topology->version;
 }
 
+/* Those that are away, and hold no range that moves. Whatever version they come back with, their
+ * own ranges have the same replicas in it, and the replicas of the others refuse it. */
+static struct node_set bystanders_of(const struct topology *topology,
+                                     const struct member_view *views)
+{
+    struct node_set bystanders = {{0}};
+    const struct node_set affected = node_set_affected(topology);
+    for (uint16_t i = 0; topology->is_changing && i < topology->node_count; i++) {
+        if (!views[i].is_there && !node_set_has(&affected, i)) {
+            node_set_add(&bystanders, i);
+        }
+    }
+    return bystanders;
+}
+
 static uint16_t awaited_find(const struct topology *topology, const struct member_view *views,
                              enum absentees absent, enum member_step *out_step)
 {
     static const enum member_step order[] = {STEP_NONE, STEP_REFUSE, STEP_SETTLE};
+    const struct node_set bystanders = bystanders_of(topology, views);
     for (unsigned i = 0; i < sizeof(order) / sizeof(order[0]); i++) {
         uint16_t node = 0;
         while (node < topology->node_count &&
-               !is_awaited(topology, node, views, order[i], absent)) {
+               (node_set_has(&bystanders, node) ||
+                !is_awaited(topology, node, views, order[i], absent))) {
             node++;
         }
         node = node == topology->node_count ? TOPOLOGY_NODE_NONE : node;

@@ -48,6 +48,24 @@ static bool is_part_of(const struct keeper *keeper, uint16_t index, const struct
            TOPOLOGY_NODE_NONE;
 }
 
+/* A node that shares no range with this one, in either version, may reload at the same time. */
+static void turns_share(struct keeper *keeper, const struct topology *newer)
+{
+    const struct topology *topology = keeper->topology;
+    if (keeper->is_out) {
+        return;
+    }
+    const uint16_t self = topology_node_by_host(newer, &topology->nodes[keeper->self].host_id);
+    const struct node_set before = node_set_neighbours(topology, keeper->self);
+    const struct node_set after = node_set_neighbours(newer, self);
+    for (uint16_t i = 0; i < topology->node_count; i++) {
+        const uint16_t at = topology_node_by_host(newer, &topology->nodes[i].host_id);
+        if (at != TOPOLOGY_NODE_NONE && !node_set_has(&before, i) && !node_set_has(&after, at)) {
+            keeper->has_no_turn[i / 8] |= (uint8_t)(1u << (i % 8));
+        }
+    }
+}
+
 void keeper_learn(struct keeper *keeper, const struct keeper_news *news,
                   const struct member_view *views, uint64_t now_ms)
 {
@@ -66,6 +84,7 @@ void keeper_learn(struct keeper *keeper, const struct keeper_news *news,
         keeper->has_no_turn[i / 8] |= (uint8_t)(is_in && views[i].is_there ? 0u : 1u << (i % 8));
         keeper->are_out[i / 8] |= (uint8_t)(is_in ? 0u : 1u << (i % 8));
     }
+    turns_share(keeper, news->topology);
     keeper_heard(keeper, version);
 }
 
@@ -197,6 +216,20 @@ static bool may_come_back(const struct keeper *keeper, uint64_t now_ms)
     return false;
 }
 
+/* The steps pass over a node that the change does not affect. One that has only just gone, or has
+ * not been met since a reload, may still have clients that use the older version. */
+static bool bystander_may_come_back(const struct keeper *keeper, uint64_t now_ms)
+{
+    const struct node_set affected = node_set_affected(keeper->topology);
+    for (uint16_t i = 0; i < keeper->topology->node_count; i++) {
+        if (!node_set_has(&affected, i) && keeper->away_ms[i] != 0 &&
+            !is_away_for(keeper, i, now_ms, KEEPER_GONE_MS)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* One that goes next is away before it has ended what it had begun, and is not given up yet. */
 static bool is_parting_awaited(const struct keeper *keeper, const struct member_view *views,
                                uint64_t now_ms)
@@ -276,7 +309,7 @@ enum keeper_act keeper_look(struct keeper *keeper, struct member_view *views, ui
     case STEP_NONE:
         break;
     case STEP_REFUSE: /* it would find nobody who takes what its clients ask */
-        return must_wait && !keeper->topology->is_changing ? KEEPER_REST : refuse_older(keeper);
+        return bystander_may_come_back(keeper, now_ms) ? KEEPER_REST : refuse_older(keeper);
     case STEP_SETTLE:
         return settle(keeper);
     case STEP_FINISH:

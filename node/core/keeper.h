@@ -3,8 +3,9 @@
  * the daemon and the simulator do the same.
  *
  * A core works by one version of the topology for all its life. When the nodes have agreed on a
- * newer one, each ends its core in turn and makes another with that, out of what is on the disk, as
- * after a crash. Then it does its part in it (ring/ring_change.h).
+ * newer one, each ends its core, in turn with those it shares ranges with, and makes another with
+ * that, out of what is on the disk, as after a crash. Then it does its part in it
+ * (ring/ring_change.h).
  *
  *     keeper_learn     a newer version is known
  *     keeper_look      now and then: what is to be done

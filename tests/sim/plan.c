@@ -4,6 +4,8 @@
 #include "node/core/replica/version_cache.h"
 #include "tests/sim/workload/pests.h"
 
+/* With five replicas, a change affects ten. */
+#define OUTAGES_MORE_HOSTS 12u
 #define CHANGES_PERMILLE 200u
 /* Between two of them a world comes to rest. */
 #define TRIM_ROUND_MS 8000u
@@ -284,9 +286,24 @@ static void plan_several(struct world *world)
     static const bool by_seed[11] = {[1] = true, [6] = true, [7] = true, [9] = true};
     struct world_plan *plan = &world->plan;
     plan->has_several = world_has(world, EXTRA_RING) && plan->climate == CLIMATE_FOUL &&
+                        !plan->has_outages &&
                         (by_seed[world->options.seed % 11] || world_has(world, EXTRA_SEVERAL));
     if (plan->has_several && world->options.nodes == 0) {
         plan->node_count += 2;
+    }
+}
+
+static void plan_outages(struct world *world)
+{
+    struct world_plan *plan = &world->plan;
+    plan->has_outages = world_has(world, EXTRA_OUTAGES) && world_has(world, EXTRA_RING) &&
+                        plan->climate == CLIMATE_FOUL && !plan->has_lone_logs;
+    /* With fewer replicas, some member of a crowd would always lack a quorum. */
+    if (plan->has_outages && plan->replication_factor < 3) {
+        plan->replication_factor = 3;
+    }
+    if (plan->has_outages && world->options.nodes == 0) {
+        plan->node_count += OUTAGES_MORE_HOSTS;
     }
 }
 
@@ -350,6 +367,7 @@ void world_plan_draw(struct world *world)
     /* What was not read while its disk was away is on fewer than a quorum. */
     plan->has_wide = world_has(world, EXTRA_WIDE) && world->options.seed % 5 == 3 &&
                      (!plan->loses_host || plan->has_rebuild);
+    plan_outages(world);
     plan_several(world);
     plan->has_ring = world_has(world, EXTRA_RING) && plan->climate == CLIMATE_FOUL &&
                      plan->node_count > plan->replication_factor;
@@ -357,8 +375,9 @@ void world_plan_draw(struct world *world)
         world_has(world, EXTRA_CENTRES) && plan->climate == CLIMATE_FOUL && plan->node_count > 1;
     plan->has_ring = plan->has_ring && (!plan->has_centres || plan->node_count >= 4);
     plan->has_several = plan->has_several && plan->has_ring;
-    plan->has_successor = plan->has_ring && !plan->has_several && plan->replication_factor >= 3 &&
-                          world->options.seed % 2 == 1;
+    plan->has_outages = plan->has_outages && plan->has_ring;
+    plan->has_successor = plan->has_ring && !plan->has_several && !plan->has_outages &&
+                          plan->replication_factor >= 3 && world->options.seed % 2 == 1;
     if (plan->has_ring) {
         plan->loses_host = plan->has_rebuild = plan->has_absence = false;
     }

@@ -21,6 +21,7 @@
 #include "tests/sim/model/model.h"
 #include "tests/sim/faults/nemesis.h"
 #include "tests/sim/faults/orders.h"
+#include "tests/sim/faults/outages.h"
 #include "tests/sim/faults/isolation.h"
 #include "tests/sim/faults/scrubs.h"
 #include "tests/sim/workload/pests.h"
@@ -78,6 +79,7 @@ static void spec_node(struct world *world, struct spec_text *text, uint32_t inde
     for (uint32_t i = 0; i < TOKENS_PER_NODE; i++) {
         text->tokens[index][i] = random_next(&world->random);
     }
+    const bool is_sparse = world->plan.has_outages && world->plan.node_count <= OUTAGES_SMALL_RING;
     *out_node = (struct topology_node_spec){
         .host_id = id_of_name(ID_HOST, slice_of_text(text->name[index])),
         .name = slice_of_text(text->name[index]),
@@ -86,7 +88,7 @@ static void spec_node(struct world *world, struct spec_text *text, uint32_t inde
         .datacenter = slice_of_text(world->plan.has_centres && index % 2 == 1 ? "dc2" : "dc1"),
         .rack = slice_of_text(text->rack[index]),
         .tokens = text->tokens[index],
-        .token_count = TOKENS_PER_NODE,
+        .token_count = is_sparse ? 1 : TOKENS_PER_NODE,
     };
 }
 
@@ -850,7 +852,7 @@ void world_run(const struct world_options *options, struct world_result *out_res
             host_start(world->hosts[i]);
         }
     }
-    if (world->rings != NULL && !world->plan.has_successor) {
+    if (world->rings != NULL && !world->plan.has_successor && !world->plan.has_outages) {
         rings_join(world);
     }
     backup_plan(world);
@@ -864,11 +866,14 @@ void world_run(const struct world_options *options, struct world_result *out_res
         wide_start(world->wide[i]);
     }
     tables_start(world->tables);
+    if (world->plan.has_outages) {
+        outages_run(world, run_until, actors_act);
+    }
     run_weather(world, world->plan.faults_us);
     if (world->plan.has_successor) {
         rings_replace(world);
         run_weather(world, world->plan.faults_us);
-    } else if (world->rings != NULL) {
+    } else if (world->rings != NULL && !world->plan.has_outages) {
         if (rings_alter(world)) {
             run_weather(world, world->plan.faults_us / 2);
         }

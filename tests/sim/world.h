@@ -99,6 +99,7 @@ struct upgrades;
     X(SLOW_RELOAD, "slow-reload", false, "pending events take seconds to reload")                  \
     X(SETS, "sets", false, "a set fills its row with removed elements, which are purged")          \
     X(TABLES, "tables", false, "batches of rows race with truncations and drops")                  \
+    X(OUTAGES, "outages", false, "with ring: a join and erasures while some host is always down")  \
     X(COPIES, "copies", true,                                                                      \
       "clients' requests arrive again, through any node and up to a minute later")                 \
     X(TURNCOAT, "turncoat", true, "a user makes opposite calls, and an answer follows its question")
@@ -132,6 +133,7 @@ struct world_plan {
     enum world_climate climate;
     uint16_t slow_host; /* in CLIMATE_ONE_SLOW */
     bool has_absence;
+    bool has_outages;
     bool loses_host; /* the others have a quorum without it */
     uint16_t lost_host;
     uint32_t node_count;

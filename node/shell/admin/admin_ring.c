@@ -3,6 +3,7 @@
 #include "node/shell/report/admin_call.h"
 #include "node/shell/node.h"
 #include "node/shell/storage/ring_history.h"
+#include "node/shell/topology/ring_absence.h"
 #include "node/shell/topology/ring_plan.h"
 
 /* ---- who is there ---- */
@@ -71,8 +72,24 @@ static struct member_view all_done(const struct node *node)
         .is_there = true, .version = version, .refuses = version, .settled = version};
 }
 
+/* Whether the change affects them shows only when it is made. */
+static void down_excuse(const struct node *node, struct member_view *views,
+                        struct node_set *out_down)
+{
+    if (ring_quorum_needs_rebuild(node, views)) {
+        return;
+    }
+    for (uint16_t i = 0; i < node->topology->node_count; i++) {
+        if (ring_member_is_down(node, views, i)) {
+            node_set_add(out_down, i);
+            views[i] = all_done(node);
+        }
+    }
+}
+
 /* Who leaves without being there need not have done anything. */
-static bool is_settled(const struct call *call, const struct slice *names, uint32_t count)
+static bool is_settled(const struct call *call, const struct slice *names, uint32_t count,
+                       struct node_set *out_down)
 {
     struct member_view views[NODES_MAX];
     ring_views(call->node, views);
@@ -82,6 +99,7 @@ static bool is_settled(const struct call *call, const struct slice *names, uint3
             views[index] = all_done(call->node);
         }
     }
+    down_excuse(call->node, views, out_down);
     return is_ready(call, views);
 }
 
@@ -125,8 +143,9 @@ static void change_make(const struct call *call, const struct ring_change *chang
 
 void ring_change_run(const struct call *call, const struct ring_change *change)
 {
-    if (is_settled(call, NULL, 0)) {
-        change_make(call, change);
+    struct ring_change checked = *change;
+    if (is_settled(call, NULL, 0, &checked.down)) {
+        change_make(call, &checked);
     }
 }
 
@@ -159,12 +178,12 @@ static void ring_tell(const struct call *call)
 
 static void join(const struct call *call, const struct topology_node_spec *joining)
 {
-    const struct ring_change change = {.kind = RING_JOIN, .node = joining};
+    struct ring_change change = {.kind = RING_JOIN, .node = joining};
     const struct topology *topology = call->node->topology;
     uint16_t index = topology_node_by_host(topology, &joining->host_id);
     const struct topology_node *known =
         index == TOPOLOGY_NODE_NONE ? NULL : &topology->nodes[index];
-    if (!is_settled(call, &joining->name, 1)) {
+    if (!is_settled(call, &joining->name, 1, &change.down)) {
         return; /* whose name is in use is told so, though the others wait for that node */
     }
     if (known != NULL && topology_node_joins(known) && is_at(known, joining)) {
@@ -295,7 +314,7 @@ static void join_run(const struct call *call)
 
 /* ---- leaving ---- */
 
-/* decommission [NAME…]: without a name this node. They have to be there, as all others. */
+/* decommission [NAME…]: without a name this node. They have to be there. */
 void decommission_run(const struct call *call)
 {
     const struct node *node = call->node;
@@ -326,13 +345,13 @@ void removenode_run(const struct call *call)
             return;
         }
     }
-    const struct ring_change change = {.kind = RING_LEAVE,
-                                       .name = call->arguments[0],
-                                       .others = call->arguments + 1,
-                                       .other_count = count - 1,
-                                       .are_gone = true,
-                                       .accepts_loss = accepts_loss};
-    if (is_settled(call, call->arguments, count)) {
+    struct ring_change change = {.kind = RING_LEAVE,
+                                 .name = call->arguments[0],
+                                 .others = call->arguments + 1,
+                                 .other_count = count - 1,
+                                 .are_gone = true,
+                                 .accepts_loss = accepts_loss};
+    if (is_settled(call, call->arguments, count, &change.down)) {
         change_make(call, &change);
     }
 }

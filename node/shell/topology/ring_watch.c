@@ -48,8 +48,7 @@ static const char *away_advice(const struct node *node, const struct member_view
     }
     return node->topology->is_changing ? "start it again. If it is permanently lost: `columbactl "
                                          "topology abort`, then replace it with a new node"
-                                       : "start it again. If it is permanently lost, replace it "
-                                         "with a new node, or remove all lost nodes (`removenode`)";
+                                       : RING_DOWN_ADVICE;
 }
 
 /* One that is away holds up no step, but the keeper gives it a minute before the last one. */

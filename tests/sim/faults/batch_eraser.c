@@ -178,7 +178,9 @@ static bool is_held_back(const struct batch_eraser *eraser, const struct host *h
     if (!world->is_calm && rings_are_at_rest(world)) {
         return false;
     }
-    return host->index % 2 == 0 && batch->head.stage.phase == PHASE_SWEEP;
+    const bool is_sweeping =
+        batch->head.stage.phase == PHASE_SWEEP || batch->state == BATCH_SWEEPING;
+    return host->index % 2 == 0 && is_sweeping;
 }
 
 /* Gives one replica a message of the subject, as a late repair would. */

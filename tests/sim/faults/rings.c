@@ -522,6 +522,21 @@ static void predecessor_start(struct host *host)
     schedule_after(&host->world->schedule, PREDECESSOR_US, successor_start, host, 0);
 }
 
+/* As the daemon's `down_excuse`. Other runs wait for them, so that their seeds stay what they are.
+ */
+static struct node_set down_hosts(const struct host *host)
+{
+    struct node_set down = {{0}};
+    const uint64_t *away_ms = host->ring.keeper.away_ms;
+    for (uint16_t i = 0; host->world->plan.has_outages && i < host->ring.topology->node_count;
+         i++) {
+        if (away_ms[i] != 0 && host_monotonic_ms(host) >= away_ms[i] + KEEPER_GONE_MS) {
+            node_set_add(&down, i);
+        }
+    }
+    return down;
+}
+
 /* Whoever is there knows the newest version, and refuses older ones; but for a replacement all have
  * to have done the rest, too. */
 static bool may_change(struct host *host)
@@ -536,6 +551,13 @@ static bool may_change(struct host *host)
         if (!views[i].is_there) {
             views[i].is_there = true;
             views[i].version = views[i].refuses = topology->version;
+        }
+    }
+    const struct node_set down = down_hosts(host);
+    for (uint16_t i = 0; i < topology->node_count; i++) {
+        if (node_set_has(&down, i)) {
+            views[i].is_there = true;
+            views[i].version = views[i].refuses = views[i].settled = topology->version;
         }
     }
     return host->ring.keeper.newer == 0 &&
@@ -569,6 +591,7 @@ static void goal_propose(struct host *host)
         .kind = is_of_keyspace ? RING_KEYSPACE_ALTER : kinds[rings->goal],
         .name = is_of_keyspace ? world->topology->keyspaces[1].name : place->name,
         .node = brings_one(rings) ? &coming : NULL,
+        .down = down_hosts(host),
         .token_count = rings->token_count,
         .factors = &rings->factor,
         .factor_count = 1,
@@ -781,14 +804,20 @@ bool rings_alter(struct world *world)
     return true;
 }
 
+bool rings_have_changed(const struct world *world)
+{
+    const struct rings *rings = world->rings;
+    const struct topology *newest = rings->versions[rings->newest].topology;
+    return rings->goal == GOAL_NONE && !newest->is_changing && !newest->is_parting;
+}
+
 bool rings_are_at_rest(const struct world *world)
 {
     const struct rings *rings = world->rings;
     if (rings == NULL) {
         return true;
     }
-    const struct topology *newest = rings->versions[rings->newest].topology;
-    bool is = rings->goal == GOAL_NONE && !newest->is_changing && !newest->is_parting;
+    bool is = rings_have_changed(world);
     for (uint16_t i = 0; i < world->plan.node_count && is; i++) {
         const struct host *host = world->hosts[i];
         is = world_is_lost(world, i) ||

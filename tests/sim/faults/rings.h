@@ -48,6 +48,8 @@ bool rings_rejoin(struct world *world);
 void rings_replace(struct world *world);
 /* In some runs there are to be more replicas, or fewer, or one host is to have more, or less. */
 bool rings_alter(struct world *world);
+/* The hosts have agreed on the end of what was wanted. Some may not have applied it yet. */
+bool rings_have_changed(const struct world *world);
 bool rings_are_at_rest(const struct world *world);
 struct ring_counts rings_count(const struct world *world);
 /* Who waits for whom. */

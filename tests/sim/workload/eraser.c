@@ -226,9 +226,14 @@ static void doomed_import(struct eraser *eraser)
     caller_call(&eraser->caller, host, &request, CALL_TIMEOUT_US, imported, eraser);
 }
 
+bool eraser_finish_batches(struct eraser *eraser)
+{
+    return eraser == NULL || batch_eraser_finish(eraser->batches);
+}
+
 bool eraser_finish(struct eraser *eraser)
 {
-    const bool are_batches_done = eraser == NULL || batch_eraser_finish(eraser->batches);
+    const bool are_batches_done = eraser_finish_batches(eraser);
     for (; eraser != NULL && eraser->finishing_host < (uint16_t)eraser->world->plan.node_count;
          eraser->finishing_host++) {
         struct host *host = eraser->world->hosts[eraser->finishing_host];

@@ -17,6 +17,8 @@ struct eraser *eraser_create(struct world *world, uint32_t endpoint);
 void eraser_destroy(struct eraser *eraser);
 /* Call repeatedly once the faults are over. True: every host has finished. */
 bool eraser_finish(struct eraser *eraser);
+/* The same for the background erasures alone, which do not need all hosts at once. */
+bool eraser_finish_batches(struct eraser *eraser);
 /* Reads its uploads at ALL, as the audit must before the replicas are compared. Call it until it
  * returns true. */
 bool eraser_audit(struct eraser *eraser);

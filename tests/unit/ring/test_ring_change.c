@@ -671,6 +671,69 @@ static void who_leaves_and_is_gone_is_not_waited_for(void **state)
     topology_destroy(topology);
 }
 
+static bool holds(const struct topology *topology, uint64_t token, const struct id *host)
+{
+    const uint16_t node = topology_node_by_host(topology, host);
+    const uint32_t count = placement_range_count(topology);
+    uint32_t range = 0;
+    while (range < count && placement_range(topology, range).up_to < token) {
+        range++;
+    }
+    return replica_set_position(placement_range(topology, range % count).replicas, node) >= 0;
+}
+
+/* By the two stable versions alone: it holds a range, in either of them, that the newcomer gets. */
+static bool shares_with_newcomer(const struct topology *before, const struct topology *after,
+                                 const struct id *host)
+{
+    const struct id joining = newcomer().host_id;
+    for (uint32_t i = 0; i < placement_range_count(after); i++) {
+        const uint64_t token = placement_range(after, i).up_to;
+        if (holds(after, token, &joining) &&
+            (holds(before, token, host) || holds(after, token, host))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void a_node_that_is_down_holds_up_only_a_change_of_its_ranges(void **state)
+{
+    (void)state;
+    enum { NODES = 16 };
+    struct topology_node_spec node = newcomer();
+    node.token_count = 2;
+    struct topology *before = cluster_of(NODES, 1, 3, 1);
+    const struct ring_change joins = join_of(&node);
+    struct topology *changing = next(before, &joins);
+    struct topology *after = next(changing, &finish);
+    const uint16_t self = topology_node_by_host(changing, &node.host_id);
+    unsigned needed = 0;
+    for (uint16_t down = 0; down < NODES; down++) {
+        const struct id *host = &before->nodes[down].host_id;
+        const bool is_needed = shares_with_newcomer(before, after, host);
+        needed += is_needed;
+        struct member_view views[NODES + 1];
+        for (unsigned i = 0; i <= NODES; i++) {
+            views[i] = (struct member_view){.is_there = true, .version = 2, .refuses = 2};
+        }
+        views[topology_node_by_host(changing, host)] = (struct member_view){.version = 1};
+        assert_int_equal(steps_next(changing, self, views), is_needed ? STEP_NONE : STEP_SETTLE);
+
+        struct ring_change without = joins;
+        struct topology_spec made;
+        struct topology_problem problem;
+        node_set_add(&without.down, down);
+        assert_int_equal(
+            ring_change_make(before, &without, memory_system(), &arena, &made, &problem),
+            is_needed ? ERR_UNAVAILABLE : COLUMBA_OK);
+    }
+    assert_in_range(needed, 3, NODES - 3);
+    topology_destroy(before);
+    topology_destroy(changing);
+    topology_destroy(after);
+}
+
 /* One dies for good while another joins. The change is taken back, and then it has to be possible
  * to take out the dead one: the others come to rest without it. */
 static void who_is_gone_for_good_does_not_keep_the_others_from_it(void **state)
@@ -764,6 +827,7 @@ int main(void)
         cmocka_unit_test(one_that_leaves_has_its_turn_like_all),
         cmocka_unit_test(the_next_version_begins_when_everybody_has_done_its_part),
         cmocka_unit_test(who_leaves_and_is_gone_is_not_waited_for),
+        cmocka_unit_test(a_node_that_is_down_holds_up_only_a_change_of_its_ranges),
         cmocka_unit_test(who_is_gone_for_good_does_not_keep_the_others_from_it),
         cmocka_unit_test(a_document_is_read_as_it_was_written),
     };

@@ -33,8 +33,8 @@ static const uint16_t batch_moves[] = {
     [BATCH_WAITING] = SM_TO(BATCH_PREPARING) | SM_TO(BATCH_WAITING),
     [BATCH_PREPARING] = SM_TO(BATCH_DRAINING) | SM_TO(BATCH_SWEEPING) | SM_TO(BATCH_WAITING),
     [BATCH_DRAINING] = SM_TO(BATCH_REPORTING) | SM_TO(BATCH_WAITING),
-    [BATCH_SWEEPING] = SM_TO(BATCH_RECHECKING) | SM_TO(BATCH_COMPACTION_DUE) |
-                       SM_TO(BATCH_REPORTING) | SM_TO(BATCH_WAITING),
+    [BATCH_SWEEPING] = SM_TO(BATCH_DRAINING) | SM_TO(BATCH_RECHECKING) |
+                       SM_TO(BATCH_COMPACTION_DUE) | SM_TO(BATCH_REPORTING) | SM_TO(BATCH_WAITING),
     [BATCH_RECHECKING] = SM_TO(BATCH_REPORTING) | SM_TO(BATCH_WAITING),
     [BATCH_COMPACTION_DUE] = SM_TO(BATCH_COMPACTING),
     [BATCH_COMPACTING] = SM_TO(BATCH_REPORTING) | SM_TO(BATCH_PREPARING),
@@ -354,7 +354,8 @@ static void notes_begin(struct core *core, struct op *op, struct erase_batch *ba
 static void prepare_step(struct core *core, struct op *op, struct erase_batch *batch)
 {
     const struct erase_stage *stage = &batch->head.stage;
-    if (stage->phase != PHASE_DRAIN && !batch->has_subjects) {
+    const bool needs_subjects = stage->phase != PHASE_DRAIN || core->format >= ERASE_NOTES_SINCE;
+    if (needs_subjects && !batch->has_subjects) {
         erasure_entries_read(core, op, stage->batch, &batch->last_entry, entries_received);
         return;
     }
@@ -362,10 +363,13 @@ static void prepare_step(struct core *core, struct op *op, struct erase_batch *b
         notes_begin(core, op, batch);
         return;
     }
-    if (batch->notes.is_on && stage->phase != PHASE_COMPACT) {
+    /* The notes catch what other nodes drain later, so the scan need not wait for any of them. */
+    const bool scans_now = batch->notes.is_on && !batch->pass.is_scanned;
+    const bool drains = stage->phase == PHASE_DRAIN && !scans_now;
+    if (batch->notes.is_on && !drains && stage->phase != PHASE_COMPACT) {
         erase_pass_resume(&batch->pass);
     }
-    batch_move(batch, stage->phase == PHASE_DRAIN ? BATCH_DRAINING : BATCH_SWEEPING);
+    batch_move(batch, drains ? BATCH_DRAINING : BATCH_SWEEPING);
     step_end(core, op, COLUMBA_OK);
 }
 
@@ -384,6 +388,9 @@ static enum batch_state state_after_pass(const struct erase_batch *batch)
 {
     if (batch->head.stage.phase == PHASE_COMPACT) {
         return batch->is_compacted ? BATCH_REPORTING : BATCH_COMPACTION_DUE;
+    }
+    if (batch->head.stage.phase == PHASE_DRAIN) {
+        return BATCH_DRAINING;
     }
     return batch->notes.is_on ? BATCH_RECHECKING : BATCH_REPORTING;
 }

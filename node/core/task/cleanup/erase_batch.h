@@ -11,8 +11,9 @@
  * from a node that has not swept it to one that has. A node that has lost its progress in a round
  * reports a finding for the same reason.
  *
- * A node scans its store once for a batch (erase_pass.h), and then follows its notes of later
- * writes (erase_notes.h). Before ERASE_NOTES_SINCE it scans in every round.
+ * A node scans its store once for a batch (erase_pass.h), before its first DRAIN. In SWEEP it then
+ * follows its notes of later writes (erase_notes.h). Before ERASE_NOTES_SINCE it scans in every
+ * SWEEP.
  */
 #ifndef COLUMBA_NODE_CORE_TASK_ERASE_BATCH_H
 #define COLUMBA_NODE_CORE_TASK_ERASE_BATCH_H

@@ -24,7 +24,8 @@ static struct core *core;
 
 /* `joining`: a node's index; NODES: nobody joins. `factor`: how many replicas there are, and
  * `other` how many there will be. */
-static void keeper_of(uint16_t self, unsigned joining, unsigned factor, unsigned other)
+static struct topology *topology_of(uint64_t version, unsigned joining, unsigned factor,
+                                    unsigned other)
 {
     struct ring_cluster *cluster = ring_cluster_create(NODES);
     uint64_t tokens[NODES];
@@ -33,7 +34,7 @@ static void keeper_of(uint16_t self, unsigned joining, unsigned factor, unsigned
         ring_cluster_tokens(cluster, i, &tokens[i], 1);
     }
     ring_cluster_factor(cluster, "dc1", factor);
-    cluster->spec.version = 2;
+    cluster->spec.version = version;
     if (factor != other) {
         cluster->factors[0].other = other;
         cluster->spec.keyspace.is_changing = true;
@@ -43,8 +44,14 @@ static void keeper_of(uint16_t self, unsigned joining, unsigned factor, unsigned
         cluster->nodes[joining].state = MEMBER_JOINING;
         cluster->nodes[joining].since = 2;
     }
-    topology = ring_cluster_topology(cluster);
+    struct topology *made = ring_cluster_topology(cluster);
     ring_cluster_destroy(cluster);
+    return made;
+}
+
+static void keeper_of(uint16_t self, unsigned joining, unsigned factor, unsigned other)
+{
+    topology = topology_of(2, joining, factor, other);
     struct core_config config;
     core_config_defaults(&config);
     config.self = self;
@@ -125,6 +132,28 @@ static void a_node_is_still_busy_just_after_a_commit(void **state)
     congestion_set(core, 0);
     assert_int_equal(look(NODES, 0, SECOND + KEEPER_BUSY_MS - 1), KEEPER_REST);
     assert_int_equal(look(NODES, 0, SECOND + KEEPER_BUSY_MS), KEEPER_TAKE_UP);
+}
+
+/* Four tokens in a circle, and two replicas: the last node shares nothing with the second. */
+static void only_nodes_that_share_a_range_take_turns(void **state)
+{
+    (void)state;
+    for (unsigned late = 0; late < NODES - 1; late++) {
+        struct member_view views[NODES];
+        for (unsigned i = 0; i < NODES; i++) {
+            const bool has_applied = i != late && i != NODES - 1;
+            views[i] = (struct member_view){
+                .is_there = true, .version = has_applied ? 3 : 2, .refuses = 2, .settled = 2};
+        }
+        keeper_of(NODES - 1, NODES, 2, 2);
+        struct topology *newer = topology_of(3, NODES, 2, 2);
+        keeper_learn(&keeper, &(struct keeper_news){newer, false}, views, SECOND);
+        topology_destroy(newer);
+        (void)keeper_look(&keeper, views, 2 * SECOND);
+        assert_int_equal(keeper_look(&keeper, views, 3 * SECOND),
+                         late == 1 ? KEEPER_TAKE_UP : KEEPER_REST);
+        keeper_clear(NULL);
+    }
 }
 
 /* That it joins is taken back: it waits until all others work without it. */
@@ -534,8 +563,10 @@ static void among_many_nodes_just_those_that_are_out_are_not_waited_for(void **s
         keeper_init(&keeper, core, ring, is_out ? 9 : MANY - 1, 2, 2);
         keeper_learn(&keeper, &(struct keeper_news){newer, false}, views, SECOND);
         assert_int_equal(keeper_look(&keeper, views, SECOND), KEEPER_REST);
+        const bool shares_range = late < 2 || late >= MANY - 3; /* with the last node */
+        const bool is_awaited = (out >> late & 1) == 0 && (is_out || shares_range);
         assert_int_equal(keeper_look(&keeper, views, 2 * SECOND),
-                         (out >> late & 1) != 0 ? KEEPER_TAKE_UP : KEEPER_REST);
+                         is_awaited ? KEEPER_REST : KEEPER_TAKE_UP);
     }
     topology_destroy(ring);
     topology_destroy(newer);
@@ -656,6 +687,7 @@ int main(void)
         cmocka_unit_test(who_parts_is_not_waited_for_if_it_is_gone_or_goes_on),
         cmocka_unit_test(each_absence_goes_to_the_next_keeper_as_far_as_its_clock_reaches_back),
         cmocka_unit_test(the_first_and_the_last_node_are_missed_like_any_other),
+        cmocka_unit_test(only_nodes_that_share_a_range_take_turns),
         cmocka_unit_test(who_was_away_when_the_version_came_has_no_turn),
         cmocka_unit_test(who_leaves_and_is_away_may_come_back_before_the_change_ends),
         cmocka_unit_test(among_many_nodes_just_those_that_are_out_are_not_waited_for),

@@ -307,6 +307,22 @@ static void ring_changes_cause_no_second_scan(void **state)
     stores_were_read_once();
 }
 
+static void a_node_that_does_not_report_delays_no_other_scan(void **state)
+{
+    (void)state;
+    turn();
+    batch_of(2)->paused_until_ms = UINT64_MAX;
+    for (unsigned turns = 0; !is_scanned(batch_of(0)) || !is_scanned(batch_of(1)); turns++) {
+        assert_true(turns < TURNS_MAX);
+        turn();
+    }
+    assert_int_equal(batch_of(0)->head.stage.phase, PHASE_DRAIN);
+    assert_int_equal(rows_with(SECRET), 0);
+    batch_of(2)->paused_until_ms = 0;
+    only_the_subject_is_erased();
+    stores_were_read_once();
+}
+
 static void a_write_behind_the_scan_is_erased(void **state)
 {
     (void)state;
@@ -366,6 +382,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(findings_cause_no_second_scan),
         TEST(ring_changes_cause_no_second_scan),
+        TEST(a_node_that_does_not_report_delays_no_other_scan),
         TEST(a_write_behind_the_scan_is_erased),
         TEST(a_new_core_notes_its_first_write_and_a_crash_keeps_the_note),
         TEST(a_scan_that_began_before_the_upgrade_is_repeated),
