@@ -69,6 +69,7 @@ struct message_write {
     /* What other replicas hold already: read repair, hints. It is not judged by its time. */
     bool is_repair;
     bool is_import; /* the change log marks its rows */
+    bool is_hint;   /* or the replica's own repair: no consistency level counts it */
     /* Who coordinated it, and the place in that coordinator's log: stored by nobody yet. */
     struct id origin_host;
     uint64_t origin_incarnation;
@@ -99,7 +100,8 @@ struct message_write {
     F(U64, membership_version)                                                                     \
     F(IDS, relay, relay_count, REPLICAS_MAX, struct id)                                            \
     F(U32, reserve)                                                                                \
-    F(BOOL, is_import)
+    F(BOOL, is_import)                                                                             \
+    F(BOOL, is_hint)
 
 /* Greater than every version: who needs to know loads the members anew. */
 #define MEMBERSHIP_VERSION_UNREAD UINT64_MAX
@@ -242,6 +244,7 @@ struct message_fanout {
     uint32_t subject_kind;
     bool is_channel;          /* the conversation is one … */
     uint64_t members_version; /* … and nobody has come into it by a later version than this */
+    bool is_hint;
 };
 #define FANOUT_FIELDS(F)                                                                           \
     F(U64, topology_version)                                                                       \
@@ -254,7 +257,7 @@ struct message_fanout {
     F(U32, lifetime_s)                                                                             \
     F(IDS, subjects, subject_count, WRITE_MAX_ROWS, struct id)                                     \
     F(U32, subject_kind)                                                                           \
-    F(BOOL, is_channel) F(U64, members_version)
+    F(BOOL, is_channel) F(U64, members_version) F(BOOL, is_hint)
 
 /* Does a device of the user listen on this node, and which ones have confirmed the message? Nodes
  * before 0.3.0 answer only the first question. */

@@ -307,6 +307,19 @@ void core_turn_end(struct core *core)
     step_end(core);
 }
 
+static bool effect_next(struct core *core, struct effect *out_effect)
+{
+    if (!ingest_is_open(&core->ingest)) {
+        return effects_next(&core->effects, out_effect);
+    }
+    while (effects_next(&core->effects, out_effect)) {
+        if (!ingest_take(core, out_effect)) {
+            return true;
+        }
+    }
+    return ingest_next(core, out_effect);
+}
+
 bool core_effect_next(struct core *core, struct effect *out_effect)
 {
     struct erase_batch *erasure = core->erase.batch;
@@ -314,11 +327,12 @@ bool core_effect_next(struct core *core, struct effect *out_effect)
     if (takes_notes && erase_notes_effect(&erasure->notes, out_effect)) {
         return true;
     }
-    if (!effects_next(&core->effects, out_effect)) {
+    if (!effect_next(core, out_effect)) {
         return false;
     }
     /* Not in batch_write, because a step can still take its writes back. */
-    if (out_effect->type == EFFECT_MERGE || out_effect->type == EFFECT_DROP) {
+    if (out_effect->type == EFFECT_MERGE || out_effect->type == EFFECT_DROP ||
+        out_effect->type == EFFECT_INGEST) {
         history_cache_write(&core->history_cache, out_effect->write.key, out_effect->write.value,
                             core->batch.open);
         if (row_key_table(out_effect->write.key) == TABLE_INBOX) {

@@ -79,6 +79,7 @@ struct core_config {
     uint32_t versions_cached;            /* of conversations that a replica stores */
     uint64_t fingerprint_bytes_per_s;    /* of scans; 0: fingerprints are not used */
     uint64_t stream_bytes_per_s;         /* at most; 0: derived from repair_bytes_per_s */
+    uint64_t ingest_table_bytes;         /* of a rebuild's rows; 0: it ingests none */
     uint64_t fingerprint_secret;         /* random; unlike `seed`, no client sees a trace of it */
     uint32_t fingerprint_after_misses;   /* of the history cache */
     uint32_t sessions_max;               /* devices that listen on this node; more: OVERLOADED */

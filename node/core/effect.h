@@ -14,16 +14,18 @@
 #include "proto/message.h"
 
 enum effect_type {
-    EFFECT_REPLY = 1, /* answer a request, on its connection; dropped if that is gone */
-    EFFECT_SEND,      /* a request to a peer; may be lost (the core has timeouts) */
-    EFFECT_MERGE,     /* into the open batch: rows space */
-    EFFECT_PUT,       /* into the open batch: local space */
-    EFFECT_REMOVE,    /* into the open batch: local space */
-    EFFECT_DROP,      /* into the open batch: a row of the rows space goes */
-    EFFECT_READ,      /* scan; answered by EVENT_READ_DONE, in any order */
-    EFFECT_PUSH,      /* wake a device; the last of a message is answered by EVENT_PUSHED */
-    EFFECT_NOTE,      /* a change of members, for the audit log: before it is sent to anybody */
-    EFFECT_CHECK,     /* have the backend check a text; always answered by EVENT_CHECKED */
+    EFFECT_REPLY = 1,  /* answer a request, on its connection; dropped if that is gone */
+    EFFECT_SEND,       /* a request to a peer; may be lost (the core has timeouts) */
+    EFFECT_MERGE,      /* into the open batch: rows space */
+    EFFECT_PUT,        /* into the open batch: local space */
+    EFFECT_REMOVE,     /* into the open batch: local space */
+    EFFECT_DROP,       /* into the open batch: a row of the rows space goes */
+    EFFECT_READ,       /* scan; answered by EVENT_READ_DONE, in any order */
+    EFFECT_PUSH,       /* wake a device; the last of a message is answered by EVENT_PUSHED */
+    EFFECT_NOTE,       /* a change of members, for the audit log: before it is sent to anybody */
+    EFFECT_CHECK,      /* have the backend check a text; always answered by EVENT_CHECKED */
+    EFFECT_INGEST,     /* into the open batch: a merge for the open table (store/engine/engine.h) */
+    EFFECT_INGEST_END, /* the open batch ends that table */
 };
 
 /* An act that was allowed and changes something. If it fails it is noted again, with the error. */

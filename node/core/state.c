@@ -79,6 +79,7 @@ void core_destroy(struct core *core)
     struct memory *memory = core->memory;
     erase_clear(core);
     logs_take_clear(core);
+    ingest_clear(core);
     cluster_view_clear(&core->cluster);
     effects_clear(&core->effects);
     op_table_clear(&core->ops);

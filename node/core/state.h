@@ -45,6 +45,7 @@
 #include "node/core/task/streaming/gain.h"
 #include "node/core/task/cleanup/erase.h"
 #include "node/core/task/cleanup/garbage.h"
+#include "node/core/task/streaming/ingest.h"
 #include "node/core/task/streaming/logs_take.h"
 #include "node/core/task/streaming/rebuild.h"
 #include "node/core/task/repair/repair.h"
@@ -129,6 +130,7 @@ struct core {
     struct gain gain;
     struct logs_take logs_take;
     struct streaming streaming;
+    struct ingest ingest;
     struct clean clean;
     struct garbage garbage;
     struct erase erase;

@@ -183,6 +183,7 @@ static struct core_config config_for_core(struct node *node)
     made.versions_cached = MAX(made.versions_cached, 3 * made.conversations_cached_max);
     made.fingerprint_bytes_per_s = config->fingerprint_bytes_per_s;
     made.stream_bytes_per_s = config->stream_bytes_per_s;
+    made.ingest_table_bytes = MIN(config->memtable_bytes, INGEST_TABLE_MAX_BYTES);
     made.takeover_delay_ms = (uint32_t)config->takeover_delay_ms;
     made.quotas =
         (struct quota_limits){{[QUOTA_USER] = {config->user_sends_per_s, config->user_bytes_per_s},

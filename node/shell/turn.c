@@ -101,6 +101,10 @@ static void effect_write(struct node *node, const struct effect *effect)
     node->turn.written_bytes += bytes;
     if (effect->type == EFFECT_MERGE) {
         table->batch_merge(batch, effect->write.key, effect->write.value);
+    } else if (effect->type == EFFECT_INGEST) {
+        table->batch_ingest(batch, effect->write.key, effect->write.value);
+    } else if (effect->type == EFFECT_INGEST_END) {
+        table->batch_ingest_end(batch);
     } else if (effect->type == EFFECT_PUT) {
         table->batch_put(batch, effect->write.key, effect->write.value);
     } else if (effect->type == EFFECT_REMOVE) {
@@ -150,6 +154,8 @@ static void effect_run(struct node *node, const struct effect *effect)
     case EFFECT_PUT:
     case EFFECT_REMOVE:
     case EFFECT_DROP:
+    case EFFECT_INGEST:
+    case EFFECT_INGEST_END:
         effect_write(node, effect);
         return;
     case EFFECT_READ:

@@ -173,6 +173,10 @@ static void drain(struct rig *rig)
         case EFFECT_SEND:
             carry_send(rig, &effect);
             break;
+        case EFFECT_INGEST:
+        case EFFECT_INGEST_END:
+            COLUMBA_ASSERT(false); /* ingest_table_bytes is 0 */
+            break;
         case EFFECT_MERGE:
             table->batch_merge(rig->batch, effect.write.key, effect.write.value);
             break;

@@ -179,6 +179,10 @@ static void carry_out(struct stage *stage, uint16_t node, const struct effect *e
     case EFFECT_SEND:
         carry_send(stage, node, effect);
         break;
+    case EFFECT_INGEST:
+    case EFFECT_INGEST_END:
+        COLUMBA_ASSERT(false); /* ingest_table_bytes is 0 */
+        break;
     case EFFECT_MERGE:
         player->merges++;
         table->batch_merge(player->batch, effect->write.key, effect->write.value);

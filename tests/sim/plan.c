@@ -316,6 +316,15 @@ static void plan_scrub(struct world *world)
     }
 }
 
+/* From a table for each chunk to one for everything. */
+static void plan_ingest(struct world *world)
+{
+    const uint64_t seed = world->options.seed;
+    if (world_has(world, EXTRA_INGEST) || (seed >= SCRUB_FIRST_SEED && seed % 7 != 0)) {
+        world->plan.core.ingest_table_bytes = UINT64_C(1) << (4 * (seed / 2 % 6));
+    }
+}
+
 void world_plan_draw(struct world *world)
 {
     struct world_plan *plan = &world->plan;
@@ -390,6 +399,7 @@ void world_plan_draw(struct world *world)
     }
     plan->core.change_retention_ms = world_has(world, EXTRA_STREAM) ? UINT32_MAX : 0;
     plan_scrub(world);
+    plan_ingest(world);
     plan_short_hints(world);
     plan_pests(world);
     plan_circle(world);

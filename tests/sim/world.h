@@ -99,6 +99,7 @@ struct upgrades;
     X(SLOW_RELOAD, "slow-reload", false, "pending events take seconds to reload")                  \
     X(SETS, "sets", false, "a set fills its row with removed elements, which are purged")          \
     X(TABLES, "tables", false, "batches of rows race with truncations and drops")                  \
+    X(INGEST, "ingest", false, "rebuilds ingest tables; most seeds from 100,000,000 do anyway")    \
     X(OUTAGES, "outages", false, "with ring: a join and erasures while some host is always down")  \
     X(COPIES, "copies", true,                                                                      \
       "clients' requests arrive again, through any node and up to a minute later")                 \

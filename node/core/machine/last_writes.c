@@ -28,7 +28,7 @@ uint64_t last_writes_get(const struct last_writes *writes, const struct id *part
                          uint8_t first, uint8_t last)
 {
     COLUMBA_ASSERT(first <= last);
-    uint64_t batch = 0;
+    uint64_t batch = writes->floor;
     for (unsigned table = first; table <= last; table++) {
         const uint32_t stripe = last_writes_stripe(writes, partition->bytes, (uint8_t)table);
         batch = MAX(batch, writes->batches[stripe]);

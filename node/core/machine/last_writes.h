@@ -16,6 +16,7 @@
 
 struct last_writes {
     uint64_t *batches; /* by stripe */
+    uint64_t floor;    /* any row may have been written in this batch */
     uint32_t mask;
 };
 

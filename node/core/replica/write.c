@@ -496,7 +496,8 @@ void replica_write(struct core *core, const struct message_write *write, const s
     struct partition partition =
         partition_of(&core->cluster, write->partition_kind, &write->partition);
     enum columba_error error = write_check(core, write, &partition, false);
-    if (error == COLUMBA_OK && core->is_rebuilding && !write->is_repair) {
+    const bool is_wanted = ingest_is_open(&core->ingest) ? write->is_hint : write->is_repair;
+    if (error == COLUMBA_OK && core->is_rebuilding && !is_wanted) {
         error = ERR_UNAVAILABLE; /* it comes as a hint */
     }
     if (error == COLUMBA_OK && write->membership_version != 0) {

@@ -21,6 +21,10 @@ static void batch_write(struct restore_target *target, bool is_last)
     if (target->error != COLUMBA_OK || (bytes < BATCH_BYTES && !is_last)) {
         return;
     }
+    if (is_last || target->table_bytes >= INGEST_TABLE_MAX_BYTES) {
+        engine->table->batch_ingest_end(target->batch);
+        target->table_bytes = 0;
+    }
     uint64_t told = target->bytes / TOLD_BYTES;
     target->bytes += bytes;
     target->error = engine->table->is_full(engine, bytes)
@@ -59,8 +63,9 @@ static bool row_restore(void *context, struct slice key, struct slice row)
     struct restore_target *target = context;
     target->error = erasure_ledger_apply(target->erasures, key, &row, &target->erased_row);
     if (!is_old_ring(target, key)) {
-        target->engine->table->batch_merge(target->batch, key, row);
+        target->engine->table->batch_ingest(target->batch, key, row);
         target->rows++;
+        target->table_bytes += key.size + row.size;
         batch_write(target, false);
     }
     return target->error == COLUMBA_OK;
@@ -70,6 +75,8 @@ void restore_target_mark_erasures(struct restore_target *target)
 {
     const struct topology *topology = restore_ring_topology(target->ring);
     size_t unmarked = 0;
+    /* Tombstones in its range would keep the last table out of the last level. */
+    target->engine->table->batch_ingest_end(target->batch);
     for (size_t i = 0; i < target->erasures->count; i++) {
         struct row_key keys[ERASURE_MARKS_MAX];
         const size_t count = erasure_marks(&target->erasures->all[i], keys);

@@ -22,6 +22,7 @@ struct restore_target {
     struct engine *engine;
     struct engine_batch *batch;
     struct arena erased_row;
+    uint64_t table_bytes; /* of the rows in the open table */
     uint64_t rows;
     uint64_t bytes;
     enum columba_error error;

@@ -32,6 +32,7 @@ void batch_memory_clear(struct engine_batch *batch)
 {
     batch->size = 0;
     batch->count = 0;
+    batch->ends_table = false;
     batch->is_short_of_memory = false;
 }
 

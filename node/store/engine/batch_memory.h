@@ -5,7 +5,7 @@
 #include "base/memory.h"
 #include "node/store/engine/engine.h"
 
-enum batch_action { BATCH_MERGE, BATCH_PUT, BATCH_REMOVE, BATCH_DROP };
+enum batch_action { BATCH_MERGE, BATCH_PUT, BATCH_REMOVE, BATCH_DROP, BATCH_INGEST };
 
 struct engine_batch {
     struct memory *memory;
@@ -13,6 +13,7 @@ struct engine_batch {
     size_t size;
     size_t capacity;
     size_t count;
+    bool ends_table;
     bool is_short_of_memory; /* an operation found no room: the batch cannot be committed */
 };
 

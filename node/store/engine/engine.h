@@ -131,6 +131,13 @@ struct engine_table {
     void (*batch_put)(struct engine_batch *batch, struct slice key, struct slice value);
     void (*batch_remove)(struct engine_batch *batch, struct slice key); /* local space */
     void (*batch_drop)(struct engine_batch *batch, struct slice key);   /* rows space */
+    /*
+     * Merges a row at a fraction of the cost, if keys ascend and the store has none between them.
+     * Commits append such rows to an open table, which no log records. They may be neither visible
+     * nor durable until a batch ends that table, which its commit does before its other writes.
+     */
+    void (*batch_ingest)(struct engine_batch *batch, struct slice key, struct slice row);
+    void (*batch_ingest_end)(struct engine_batch *batch);
     size_t (*batch_count)(const struct engine_batch *batch);
     size_t (*batch_bytes)(const struct engine_batch *batch);
 
@@ -196,6 +203,9 @@ struct engine_table {
 /* Behind the name of a snapshot that is being made, or was when the process died; RocksDB puts
  * ".tmp" behind that. They have to be removed before the next one of that name. */
 #define SNAPSHOT_UNFINISHED ".unfinished"
+
+/* Rows for one ingested table. Compression brings it near the size of the store's other tables. */
+#define INGEST_TABLE_MAX_BYTES (UINT64_C(96) << 20)
 
 #define LEVEL0_TABLES_MIN 4u
 /*

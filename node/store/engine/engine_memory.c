@@ -39,7 +39,8 @@ struct memory_engine {
     struct engine engine;
     struct memory *memory;
     struct sorted_map spaces[SPACES];
-    struct list mortal; /* entries of messages that may be over one day */
+    struct list mortal;             /* entries of messages that may be over one day */
+    struct engine_batch open_table; /* of ingested rows, as merges */
     struct journal *newest;
     uint32_t unsynced;
     uint32_t fail_commit_in;
@@ -175,6 +176,7 @@ static enum columba_error value_of_operation(struct memory_engine *memory_engine
         return value_create(memory_engine->memory, operation->value, out_value);
     case BATCH_REMOVE:
     case BATCH_DROP:
+    case BATCH_INGEST:
         break;
     }
     *out_value = NULL;
@@ -218,6 +220,9 @@ static enum columba_error batch_apply(struct memory_engine *memory_engine,
     journal->count = 0;
     struct batch_operation operation;
     for (size_t at = 0; batch_memory_next(batch, &at, &operation);) {
+        if (operation.action == BATCH_INGEST) {
+            continue;
+        }
         enum columba_error error = operation_apply(memory_engine, &operation, journal);
         if (error != COLUMBA_OK) {
             journal_undo(memory_engine, journal);
@@ -230,13 +235,38 @@ static enum columba_error batch_apply(struct memory_engine *memory_engine,
     return COLUMBA_OK;
 }
 
+/* The table is a commit of its own, so a crash can keep it and lose the batch's other writes. */
+static enum columba_error rows_ingest(struct memory_engine *memory_engine,
+                                      const struct engine_batch *batch)
+{
+    struct engine_batch *table = &memory_engine->open_table;
+    struct batch_operation operation;
+    for (size_t at = 0; batch_memory_next(batch, &at, &operation);) {
+        if (operation.action == BATCH_INGEST) {
+            operation.action = BATCH_MERGE;
+            batch_memory_add(table, &operation);
+        }
+    }
+    if (table->is_short_of_memory) {
+        return ERR_NO_MEMORY;
+    }
+    if (!batch->ends_table) {
+        return COLUMBA_OK;
+    }
+    const enum columba_error error = batch_apply(memory_engine, table);
+    batch_memory_clear(table);
+    return error;
+}
+
 static enum columba_error commit_try(struct memory_engine *memory_engine,
                                      const struct engine_batch *batch)
 {
     if (memory_engine->fail_commit_in > 0 && --memory_engine->fail_commit_in == 0) {
         return ERR_IO;
     }
-    return batch->is_short_of_memory ? ERR_NO_MEMORY : batch_apply(memory_engine, batch);
+    const enum columba_error error =
+        batch->is_short_of_memory ? ERR_NO_MEMORY : rows_ingest(memory_engine, batch);
+    return error == COLUMBA_OK ? batch_apply(memory_engine, batch) : error;
 }
 
 static enum columba_error memory_commit(struct engine *engine, struct engine_batch *batch,
@@ -479,6 +509,17 @@ static void memory_batch_drop(struct engine_batch *batch, struct slice key)
     batch_memory_add(batch, &operation);
 }
 
+static void memory_batch_ingest(struct engine_batch *batch, struct slice key, struct slice row)
+{
+    const struct batch_operation operation = {BATCH_INGEST, key, row};
+    batch_memory_add(batch, &operation);
+}
+
+static void memory_batch_ingest_end(struct engine_batch *batch)
+{
+    batch->ends_table = true;
+}
+
 static size_t memory_batch_count(const struct engine_batch *batch)
 {
     return batch->count;
@@ -497,6 +538,7 @@ static void memory_close(struct engine *engine)
         sorted_map_clear(&memory_engine->spaces[i]);
     }
     arena_clear(&memory_engine->merge_arena);
+    memory_release(memory_engine->memory, memory_engine->open_table.bytes);
     memory_release(memory_engine->memory, memory_engine);
 }
 
@@ -509,6 +551,8 @@ static const struct engine_table memory_table = {
     .batch_put = memory_batch_put,
     .batch_remove = memory_batch_remove,
     .batch_drop = memory_batch_drop,
+    .batch_ingest = memory_batch_ingest,
+    .batch_ingest_end = memory_batch_ingest_end,
     .batch_count = memory_batch_count,
     .batch_bytes = memory_batch_bytes,
     .commit = memory_commit,
@@ -533,6 +577,7 @@ struct engine *engine_memory_open(struct memory *memory)
     }
     memory_engine->engine.table = &memory_table;
     memory_engine->memory = memory;
+    memory_engine->open_table.memory = memory;
     list_init(&memory_engine->mortal);
     for (unsigned i = 0; i < SPACES; i++) {
         sorted_map_init(&memory_engine->spaces[i], memory);
@@ -548,6 +593,7 @@ void engine_memory_crash(struct engine *engine, uint32_t unsynced_kept)
         journal_undo(memory_engine, journal_pop(memory_engine));
     }
     journals_forget(memory_engine);
+    batch_memory_clear(&memory_engine->open_table);
     memory_engine->is_failed = false;
     memory_engine->fail_commit_in = 0;
 }

@@ -29,6 +29,7 @@
 #include "node/store/memtable/prefix_tree.h"
 #include "node/store/rocksdb/compaction/rocksdb_compact.h"
 #include "node/store/rocksdb/hooks/rocksdb_external.h"
+#include "node/store/rocksdb/rocksdb_ingest.h"
 #include "node/store/rocksdb/rocksdb_log.h"
 #include "node/store/rocksdb/rocksdb_options.h"
 #include "node/store/rocksdb/rocksdb_reader.h"
@@ -50,6 +51,8 @@
 struct engine_batch {
     struct rocksdb_engine *owner;
     rocksdb_writebatch_t *writes;
+    rocksdb_writebatch_t *ingested; /* only a buffer */
+    bool ends_table;
     size_t rank_counts[SPACES];
     uint64_t ranks[SPACES][LOOKAHEAD_ROWS];
 };
@@ -60,6 +63,7 @@ struct rocksdb_engine {
     rocksdb_column_family_handle_t *families[SPACES];
     struct rocksdb_setup setup;
     struct rocksdb_reader reader;
+    struct rocksdb_ingest ingest;
     rocksdb_writeoptions_t *write_options[2]; /* by sync */
     char directory[PATH_MAX];
     struct rocksdb_room room;
@@ -93,6 +97,8 @@ static struct engine_batch *rocksdb_batch_create(struct engine *engine)
     if (batch != NULL) {
         batch->owner = rocksdb_engine_of(engine);
         batch->writes = rocksdb_writebatch_create();
+        batch->ingested = rocksdb_writebatch_create();
+        batch->ends_table = false;
         memset(batch->rank_counts, 0, sizeof batch->rank_counts);
     }
     return batch;
@@ -102,6 +108,7 @@ static void rocksdb_batch_destroy(struct engine_batch *batch)
 {
     if (batch != NULL) {
         rocksdb_writebatch_destroy(batch->writes);
+        rocksdb_writebatch_destroy(batch->ingested);
         free(batch);
     }
 }
@@ -109,6 +116,8 @@ static void rocksdb_batch_destroy(struct engine_batch *batch)
 static void rocksdb_batch_clear(struct engine_batch *batch)
 {
     rocksdb_writebatch_clear(batch->writes);
+    rocksdb_writebatch_clear(batch->ingested);
+    batch->ends_table = false;
     memset(batch->rank_counts, 0, sizeof batch->rank_counts);
 }
 
@@ -149,16 +158,32 @@ static void rocksdb_batch_drop(struct engine_batch *batch, struct slice key)
                                  (const char *)key.data, key.size);
 }
 
+static void rocksdb_batch_ingest(struct engine_batch *batch, struct slice key, struct slice row)
+{
+    rocksdb_writebatch_put(batch->ingested, (const char *)key.data, key.size,
+                           (const char *)row.data, row.size);
+}
+
+static void rocksdb_batch_ingest_end(struct engine_batch *batch)
+{
+    batch->ends_table = true;
+}
+
 static size_t rocksdb_batch_count(const struct engine_batch *batch)
 {
-    return (size_t)rocksdb_writebatch_count(batch->writes);
+    return (size_t)rocksdb_writebatch_count(batch->writes) +
+           (size_t)rocksdb_writebatch_count(batch->ingested);
 }
 
 static size_t rocksdb_batch_bytes(const struct engine_batch *batch)
 {
     size_t size;
+    size_t ingested_size = 0;
     rocksdb_writebatch_data(batch->writes, &size);
-    return size;
+    if (rocksdb_writebatch_count(batch->ingested) > 0) {
+        rocksdb_writebatch_data(batch->ingested, &ingested_size);
+    }
+    return size + ingested_size;
 }
 
 /* ---- commits ---- */
@@ -236,6 +261,19 @@ static void pressure_follow(struct rocksdb_engine *rocksdb, size_t commit_bytes)
     }
 }
 
+static enum columba_error rows_ingest(struct rocksdb_engine *rocksdb, struct engine_batch *batch)
+{
+    if (rocksdb_writebatch_count(batch->ingested) == 0 && !batch->ends_table) {
+        return COLUMBA_OK;
+    }
+    char *errptr = rocksdb_ingest_add(&rocksdb->ingest, batch->ingested);
+    if (errptr == NULL && batch->ends_table) {
+        errptr = rocksdb_ingest_end(&rocksdb->ingest);
+    }
+    rocksdb_reader_renew(&rocksdb->reader);
+    return commit_done(rocksdb, errptr);
+}
+
 static enum columba_error rocksdb_commit(struct engine *engine, struct engine_batch *batch,
                                          bool sync)
 {
@@ -244,6 +282,9 @@ static enum columba_error rocksdb_commit(struct engine *engine, struct engine_ba
         return ERR_IO;
     }
     enum columba_error error = deep_rows_flatten(rocksdb);
+    if (error == COLUMBA_OK) {
+        error = rows_ingest(rocksdb, batch);
+    }
     if (error == COLUMBA_OK) {
         for (unsigned i = 0; i < SPACES; i++) {
             rocksdb->setup.lookahead[i] = (struct memtable_lookahead){
@@ -531,6 +572,7 @@ static enum columba_error log_apply(struct engine *engine, const struct engine_c
 static void database_close(struct rocksdb_engine *rocksdb)
 {
     rocksdb_reader_unpin(&rocksdb->reader);
+    rocksdb_ingest_clear(&rocksdb->ingest);
     rocksdb_cancel_all_background_work(rocksdb->database, 1);
     daily_flush_join(&rocksdb->daily_flush);
     level0_merge_join(&rocksdb->level0_merge);
@@ -571,6 +613,8 @@ static const struct engine_table rocksdb_table = {
     .batch_put = rocksdb_batch_put,
     .batch_remove = rocksdb_batch_remove,
     .batch_drop = rocksdb_batch_drop,
+    .batch_ingest = rocksdb_batch_ingest,
+    .batch_ingest_end = rocksdb_batch_ingest_end,
     .batch_count = rocksdb_batch_count,
     .batch_bytes = rocksdb_batch_bytes,
     .commit = rocksdb_commit,
@@ -712,6 +756,7 @@ enum columba_error engine_rocksdb_open(const struct engine_rocksdb_options *opti
 {
     enum columba_error error = data_format_check(options->directory, out_text);
     if (error == COLUMBA_OK) {
+        rocksdb_ingest_discard(options->directory);
         error = store_files_admit(options->directory, options->keys, out_text);
     }
     if (error != COLUMBA_OK) {
@@ -731,6 +776,8 @@ enum columba_error engine_rocksdb_open(const struct engine_rocksdb_options *opti
         rocksdb_engine_destroy(rocksdb);
         return error;
     }
+    rocksdb_ingest_init(&rocksdb->ingest, rocksdb->database, rocksdb->setup.rows,
+                        options->directory);
     *out_engine = &rocksdb->engine;
     return COLUMBA_OK;
 }

@@ -214,6 +214,11 @@ void rocksdb_reader_unpin(struct rocksdb_reader *reader)
     }
 }
 
+void rocksdb_reader_renew(struct rocksdb_reader *reader)
+{
+    atomic_fetch_add(&reader->renewals, 1);
+}
+
 static unsigned cursor_kind(const struct engine_scan *scan)
 {
     return scan->tier == TIER_MEMORY ? 0 : 1 + (unsigned)scan->is_read_once;
@@ -232,7 +237,8 @@ static struct rocksdb_cursor cursor_take(struct rocksdb_reader *reader,
     if (scan_shares_cursor(scan)) {
         cursor = spare_exchange(reader, cursor_kind(scan), cursor);
     }
-    const uint64_t sequence = rocksdb_get_latest_sequence_number(reader->database);
+    const uint64_t sequence =
+        rocksdb_get_latest_sequence_number(reader->database) + atomic_load(&reader->renewals);
     if (cursor.iterator != NULL && cursor.sequence == sequence) {
         rocksdb_readoptions_set_iterate_upper_bound(cursor.options, (const char *)scan->end.data,
                                                     scan->end.size);

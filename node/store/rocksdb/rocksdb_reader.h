@@ -28,7 +28,8 @@ struct rocksdb_reader {
 
     bool is_encrypted;
     struct deep_rows deep;
-    _Atomic uint64_t misses;     /* reads of the rows that memory could not answer */
+    _Atomic uint64_t misses; /* reads of the rows that memory could not answer */
+    _Atomic uint64_t renewals;
     pthread_mutex_t spare_mutex; /* guards the next */
     struct rocksdb_cursor spares[CURSOR_KINDS];
     pthread_mutex_t damage_mutex; /* guards the next */
@@ -45,6 +46,8 @@ enum columba_error rocksdb_reader_scan(struct rocksdb_reader *reader,
                                        const struct engine_scan *scan);
 /* Releases the memtables and files that the last scan still holds. */
 void rocksdb_reader_unpin(struct rocksdb_reader *reader);
+/* The store has changed without a sequence number, as by an ingestion: shared cursors are stale. */
+void rocksdb_reader_renew(struct rocksdb_reader *reader);
 void rocksdb_reader_damage(struct rocksdb_reader *reader, struct engine_damage *out_damage);
 
 /* Puts the deep rows as they are now. For the thread that commits, which writes nothing else before

@@ -361,7 +361,8 @@ static void carry_out(struct host *host, const struct effect *effect)
 {
     const struct engine_table *table = host->engine->table;
     if (effect->type == EFFECT_MERGE || effect->type == EFFECT_PUT ||
-        effect->type == EFFECT_REMOVE || effect->type == EFFECT_DROP) {
+        effect->type == EFFECT_REMOVE || effect->type == EFFECT_DROP ||
+        effect->type == EFFECT_INGEST) {
         intake_write(&host->intake, effect->write.key.size + effect->write.value.size);
         plaintext_look(host->world, effect->write.key, "a key that a host writes");
         plaintext_look(host->world, effect->write.value, "a value that a host writes");
@@ -375,6 +376,12 @@ static void carry_out(struct host *host, const struct effect *effect)
         break;
     case EFFECT_MERGE:
         table->batch_merge(host->gathering, effect->write.key, effect->write.value);
+        break;
+    case EFFECT_INGEST:
+        table->batch_ingest(host->gathering, effect->write.key, effect->write.value);
+        break;
+    case EFFECT_INGEST_END:
+        table->batch_ingest_end(host->gathering);
         break;
     case EFFECT_PUT:
         table->batch_put(host->gathering, effect->write.key, effect->write.value);

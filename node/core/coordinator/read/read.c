@@ -308,11 +308,13 @@ static void repair_send(struct core *core, struct op *op, unsigned position, str
     op->answered = read_answered;
     read->repaired |= bit_of(position);
     read->awaited |= bit_of(position);
-    struct message *message = write_message(
-        core, &read->partition,
-        &(struct message_write){.packed = packed, .is_repair = true, .reserve = read->reserve});
-    mail_ask(core, partition_node(&core->cluster, &read->partition, position), op_reference(op),
-             message);
+    const uint16_t node = partition_node(&core->cluster, &read->partition, position);
+    const struct message_write write = {.packed = packed,
+                                        .is_repair = true,
+                                        .is_hint = node == core->config.self &&
+                                                   (read->query.flags & READ_FROM_ALL) != 0,
+                                        .reserve = read->reserve};
+    mail_ask(core, node, op_reference(op), write_message(core, &read->partition, &write));
 }
 
 static void read_merge_answers(struct core *core, struct op *op);

@@ -20,6 +20,9 @@ static enum columba_error fanout_check(struct core *core, const struct message_f
     if (core->disk_is_full) {
         return ERR_DISK_FULL;
     }
+    if (ingest_is_open(&core->ingest) && !fanout->is_hint) {
+        return ERR_UNAVAILABLE; /* it comes as a hint */
+    }
     if (!batch_has_room(&core->batch)) {
         return ERR_OVERLOADED;
     }

@@ -190,10 +190,12 @@ static bool message_renew(struct core *core, uint16_t node, struct message *mess
         struct message_write *write = &message->write;
         write->has_outbox = hint_entry_is_sent(write, core->cluster.topology->version);
         write->topology_version = core->cluster.topology->version;
+        write->is_hint = true;
         *out_is_wanted = is_its_own(core, node, write->partition_kind, &write->partition);
         return true;
     }
     message->fanout.topology_version = core->cluster.topology->version;
+    message->fanout.is_hint = true;
     bool is_kept = users_keep(core, node, &message->fanout);
     *out_is_wanted = message->fanout.user_count > 0;
     return is_kept;

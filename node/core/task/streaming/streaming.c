@@ -25,6 +25,35 @@ static uint64_t front_token(const struct streaming *streaming)
     return bytes_get_u64_be(streaming->spans.front.bytes);
 }
 
+/* A fan-out that this node has accepted until now must have reached the sources before they
+ * materialise their events, so the first request waits for that. */
+static void ingestion_look(struct core *core)
+{
+    struct streaming *streaming = &core->streaming;
+    if (!core->is_rebuilding || core->config.ingest_table_bytes == 0 ||
+        core->format < INGEST_SINCE) {
+        return;
+    }
+    if (core->ingest.state != INGEST_UNUSED || core->ingest.has_requested) {
+        return;
+    }
+    if (streaming->is_under_way && streaming->checkpoint.state == CHECKPOINT_READY) {
+        ingest_open(core, &streaming->spans.front);
+        streaming->retry_ms = core->now_ms + core->config.write_timeout_ms;
+    }
+}
+
+static void progress_save(struct core *core)
+{
+    struct streaming *streaming = &core->streaming;
+    const bool is_due = ingest_is_open(&core->ingest)
+                            ? ingest_advance(core, &streaming->spans.front, streaming->is_held)
+                            : core->now_ms >= streaming->checkpoint.saved_ms + CHECKPOINT_MS;
+    if (is_due) {
+        checkpoint_save(core);
+    }
+}
+
 void streaming_begin(struct core *core)
 {
     struct streaming *streaming = &core->streaming;
@@ -38,6 +67,7 @@ void streaming_begin(struct core *core)
     stream_pace_init(&streaming->pace, core->now_ms);
     spans_init(&streaming->spans, &first);
     checkpoint_init(core);
+    ingestion_look(core);
 }
 
 void core_streaming_hold(struct core *core)
@@ -196,9 +226,7 @@ static void chunk_over(struct core *core, const struct transferred *transferred)
         leap_judge(streaming, transferred);
     }
     span_move(&streaming->spans, span, SPAN_FREE);
-    if (core->now_ms >= streaming->checkpoint.saved_ms + CHECKPOINT_MS) {
-        checkpoint_save(core);
-    }
+    progress_save(core);
 }
 
 /* ---- the next one ---- */
@@ -290,6 +318,7 @@ static void chunk_ask(struct core *core, struct span *span, const struct ring_ra
         failure_note(core);
         return;
     }
+    ingest_request(&core->ingest, token_before_key(order.end));
     span->incident = streaming->incidents;
     span->estimate_bytes = stream_pace_request(&streaming->pace, core);
     span_move(&streaming->spans, span, SPAN_REQUESTED);
@@ -350,14 +379,29 @@ static uint64_t ask_due_ms(const struct core *core)
     return MAX(paced_ms, MAX(core->streaming.retry_ms, core->repair.from_ms));
 }
 
+static bool has_all_come(const struct streaming *streaming)
+{
+    return chunks_in_flight(streaming) == 0 &&
+           (streaming->is_through || streaming->spans.counts[SPAN_PENDING] == 0);
+}
+
 static bool is_at_end(const struct core *core)
 {
     const struct streaming *streaming = &core->streaming;
     if (streaming->checkpoint.has_resumed && others_may_be_late(core)) {
         return false; /* core_settle would make repair forget what was given */
     }
-    return chunks_in_flight(streaming) == 0 &&
-           (streaming->is_through || streaming->spans.counts[SPAN_PENDING] == 0);
+    return has_all_come(streaming) && ingest_is_durable(core);
+}
+
+/* A node that is about to end saves its open table, or the next start would stream that again. */
+static bool table_is_due(const struct core *core)
+{
+    const struct streaming *streaming = &core->streaming;
+    if (core->ingest.state != INGEST_OPEN) {
+        return false;
+    }
+    return has_all_come(streaming) || (streaming->is_held && core->ingest.table_bytes > 0);
 }
 
 static void streaming_end(struct core *core)
@@ -386,9 +430,15 @@ void streaming_tick(struct core *core)
     if (streaming->checkpoint.state == CHECKPOINT_UNREAD) {
         checkpoint_load(core);
     }
+    ingestion_look(core);
     transfers_write(core);
     while (may_ask(core) && core->now_ms >= ask_due_ms(core)) {
         span_begin(core, spans_next(&streaming->spans));
+    }
+    if (table_is_due(core) && has_all_come(streaming)) {
+        ingest_close(core);
+    } else if (table_is_due(core)) {
+        progress_save(core);
     }
     if (is_at_end(core)) {
         streaming_end(core);
@@ -401,7 +451,8 @@ uint64_t streaming_next_due_ms(const struct core *core)
     if (!streaming->is_under_way) {
         return UINT64_MAX;
     }
-    if (is_at_end(core) || (!streaming->is_held && transfers_can_write(&streaming->transfers))) {
+    if (is_at_end(core) || table_is_due(core) ||
+        (!streaming->is_held && transfers_can_write(&streaming->transfers))) {
         return core->now_ms;
     }
     return may_ask(core) ? ask_due_ms(core) : UINT64_MAX;

@@ -138,8 +138,8 @@ struct fragment {
 static void fragment_send(struct core *core, struct op *op, struct fragment *fragment)
 {
     struct transfer *transfer = op->request;
-    const struct message_write write = {.packed = writer_done(&fragment->packed),
-                                        .is_repair = true};
+    const struct message_write write = {
+        .packed = writer_done(&fragment->packed), .is_repair = true, .is_hint = true};
     struct partition partition;
     COLUMBA_ASSERT(!fragment->packed.failed);
     COLUMBA_ASSERT(fragment->rows > 0);

@@ -101,6 +101,10 @@ static void keep_effects(void)
     struct effect effect;
     while (core_effect_next(node.core, &effect)) {
         switch (effect.type) {
+        case EFFECT_INGEST:
+        case EFFECT_INGEST_END:
+            COLUMBA_ASSERT(false); /* ingest_table_bytes is 0 */
+            break;
         case EFFECT_MERGE:
         case EFFECT_PUT:
         case EFFECT_REMOVE:

@@ -151,6 +151,10 @@ static void carry_out(const struct effect *effect)
     case EFFECT_SEND:
         hear(effect->send.node, false, effect->send.request_id, effect->send.message);
         break;
+    case EFFECT_INGEST:
+    case EFFECT_INGEST_END:
+        COLUMBA_ASSERT(false); /* ingest_table_bytes is 0 */
+        break;
     case EFFECT_MERGE:
         table->batch_merge(own.batch, effect->write.key, effect->write.value);
         break;

@@ -193,6 +193,12 @@ static void carry_out(struct race_world *world, uint16_t node, const struct effe
     case EFFECT_MERGE:
         table->batch_merge(player->batch, effect->write.key, effect->write.value);
         break;
+    case EFFECT_INGEST:
+        table->batch_ingest(player->batch, effect->write.key, effect->write.value);
+        break;
+    case EFFECT_INGEST_END:
+        table->batch_ingest_end(player->batch);
+        break;
     case EFFECT_PUT:
         table->batch_put(player->batch, effect->write.key, effect->write.value);
         break;
@@ -455,6 +461,7 @@ static void player_start(struct race_world *world, uint16_t node)
     config.seed = node;
     config.is_unsettled = world->topology->is_moving;
     config.is_rebuilding = world->options.are_rebuilding[node];
+    config.ingest_table_bytes = world->options.ingest_table_bytes;
     config.repair_bytes_per_s = world->options.compares_nothing ? 0 : config.repair_bytes_per_s;
     config.fanout_members_max = world->options.fanout_members_max;
     config.recent_messages = world->options.recent_messages;

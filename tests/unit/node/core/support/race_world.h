@@ -30,6 +30,7 @@ struct race_options {
     uint32_t history_cache_bytes; /* 0: disabled */
     uint32_t outbox_entries_max;  /* 0: 1024 */
     uint64_t garbage_round_ms;    /* 0: the default */
+    uint64_t ingest_table_bytes;  /* 0: a rebuild ingests nothing */
     uint16_t handles[RACE_NODES]; /* the world's nodes, by position in the topology */
     /* By how much each node's wall clock is ahead. */
     int32_t ahead_ms[RACE_NODES];

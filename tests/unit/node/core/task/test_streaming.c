@@ -28,11 +28,13 @@
 #define ROWS (LONG_MESSAGES + 3 * SHORT_CONVERSATIONS)
 
 static struct race_world *world;
+static uint64_t table_bytes; /* 0: rows are not ingested */
 
 static void world_make(FILE *trace)
 {
     world = race_world_create(&(struct race_options){.fanout_members_max = 100,
                                                      .recent_messages = 4096,
+                                                     .ingest_table_bytes = table_bytes,
                                                      .handles = {0, 1, 2},
                                                      .are_rebuilding = {[LOST] = true},
                                                      .trace = trace});
@@ -1111,6 +1113,118 @@ static void a_crash_at_any_moment_skips_no_row(void **state)
     races_play(wide_race, 0);
 }
 
+/* ---- ingestion ---- */
+
+#define TABLE_BYTES 65536U
+
+static int tables_begin(void **state)
+{
+    (void)state;
+    table_bytes = TABLE_BYTES;
+    return 0;
+}
+
+static void write_arrives(uint32_t row, bool is_hint)
+{
+    uint8_t cell_bytes[64], row_bytes[128];
+    struct row_writer cells;
+    struct row_key key;
+    const struct key_bytes bytes = key_of(row);
+    struct writer rows = writer_of(row_bytes, sizeof row_bytes);
+    assert_true(row_key_decode(key_slice(&bytes), &key));
+    row_writer_init(&cells, cell_bytes, sizeof cell_bytes);
+    row_writer_cell(&cells, &(struct cell){.column = COLUMN_MESSAGE_CONTENT,
+                                           .timestamp = 5,
+                                           .value = slice_of_text("hello")});
+    packed_row_write(&rows, &(struct packed_row){.table = TABLE_MESSAGE,
+                                                 .clustering = slice_of(key.clustering, ID_BYTES),
+                                                 .row = row_writer_done(&cells)});
+    const struct message message = {.type = MESSAGE_WRITE,
+                                    .write = {.topology_version = 1,
+                                              .partition_kind = PARTITION_CONVERSATION,
+                                              .partition = key.partition,
+                                              .packed = writer_done(&rows),
+                                              .is_repair = true,
+                                              .is_hint = is_hint}};
+    race_step(world, LOST,
+              &(struct event){.type = EVENT_REQUEST,
+                              .request = {.connection = 1, .node = 1, .message = &message}});
+}
+
+/* A row from `first` on whose key lies between the two. */
+static uint32_t row_between(uint32_t first, const struct key_bytes *begin,
+                            const struct key_bytes *end)
+{
+    for (uint32_t row = first; row < first + MANY_ROWS; row++) {
+        const struct key_bytes key = key_of(row);
+        if (slice_compare(key_slice(begin), key_slice(&key)) < 0 &&
+            slice_compare(key_slice(&key), key_slice(end)) < 0) {
+            return row;
+        }
+    }
+    fail_msg("no row lies there");
+    return 0;
+}
+
+/* No source has these rows, so only the hint can bring each. */
+static void nothing_is_written_ahead_of_the_last_table(void **state)
+{
+    (void)state;
+    const struct ingest *ingest = &race_core(world, LOST)->ingest;
+    half_is_streamed();
+    while (ingest->table_bytes < TABLE_BYTES / 4 || ingest->table_bytes > TABLE_BYTES / 2) {
+        rows_await(counted().rows_streamed + 1, 50);
+    }
+    const struct key_bytes first = tokens_begin_key(0), last = tokens_end_key(UINT64_MAX - 1);
+    const struct key_bytes requested = tokens_end_key(ingest->requested);
+    const uint32_t behind = row_between(MANY_END, &first, &ingest->stored);
+    const uint32_t counts = row_between(behind + 1, &first, &ingest->stored);
+    const uint32_t in_table = row_between(MANY_END, &ingest->stored, &ingest->appended);
+    const uint32_t in_flight = row_between(MANY_END, &ingest->appended, &requested);
+    const uint32_t ahead = row_between(MANY_END, &requested, &last);
+    const uint32_t streamed = row_between(LONG_MESSAGES, &ingest->stored, &ingest->appended);
+    const uint32_t hinted[] = {behind, in_table, in_flight, ahead};
+    for (unsigned i = 0; i < 4; i++) {
+        write_arrives(hinted[i], true);
+    }
+    write_arrives(counts, false);
+    race_settle_distant(world, 50);
+    assert_true(has(LOST, behind, behind + 1, "hello"));
+    assert_false(has(LOST, in_table, in_table + 1, "hello"));
+    assert_false(has(LOST, in_flight, in_flight + 1, "hello"));
+    assert_false(has(LOST, streamed, streamed + 1, "hello"));
+
+    streaming_wait();
+    assert_true(has(LOST, LONG_MESSAGES, MANY_END, "hello"));
+    assert_true(has(LOST, in_table, in_table + 1, "hello"));
+    assert_true(has(LOST, in_flight, in_flight + 1, "hello"));
+    assert_false(has(LOST, ahead, ahead + 1, "hello"));
+    assert_false(has(LOST, counts, counts + 1, "hello"));
+}
+
+static void peers_that_do_not_mark_hints_are_served_by_ordinary_writes(void **state)
+{
+    (void)state;
+    race_world_destroy(world);
+    table_bytes = 0;
+    world_make(NULL);
+    table_bytes = TABLE_BYTES;
+    core_format_set(race_core(world, LOST), INGEST_SINCE - 1);
+    race_core(world, LOST)->config.ingest_table_bytes = TABLE_BYTES;
+    half_is_streamed();
+    write_arrives(MANY_END, false);
+    race_settle_distant(world, 50);
+    assert_true(has(LOST, MANY_END, MANY_END + 1, "hello"));
+}
+
+static void a_crash_between_small_tables_skips_no_row(void **state)
+{
+    (void)state;
+    table_bytes = 2048;
+    races_play(wide_race, 0);
+    table_bytes = TABLE_BYTES;
+}
+
 int main(int argc, char **argv)
 {
     races_choose(argc, argv, 100);
@@ -1161,5 +1275,25 @@ int main(int argc, char **argv)
         cmocka_unit_test(a_checkpoint_holds_only_for_what_it_was_written_for),
         cmocka_unit_test(a_crash_at_any_moment_skips_no_row),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL) == 0 ? 0 : 1;
+    const struct CMUnitTest ingesting[] = {
+        TEST(nothing_is_written_ahead_of_the_last_table),
+        TEST(peers_that_do_not_mark_hints_are_served_by_ordinary_writes),
+        cmocka_unit_test(a_crash_between_small_tables_skips_no_row),
+        TEST(what_the_others_agree_on_needs_no_read),
+        TEST(what_one_of_them_lacks_is_read_from_all),
+        cmocka_unit_test(of_two_bodies_it_takes_none_by_one_word),
+        cmocka_unit_test(what_one_of_them_has_alone_comes_too),
+        TEST(another_body_here_keeps_no_message_out),
+        TEST(who_was_away_is_waited_for),
+        TEST(a_node_that_is_to_end_asks_for_no_more),
+        TEST(what_is_here_is_leapt_over),
+        TEST(it_can_be_stopped_at_any_time),
+        TEST(it_gives_up_where_nobody_answers),
+        cmocka_unit_test(whatever_happens_meanwhile_all_comes),
+        cmocka_unit_test(rows_in_dispute_come_whichever_message_is_lost),
+        TEST(a_restart_repeats_only_what_was_in_flight),
+        TEST(a_replacement_resumes_too),
+    };
+    const int failed = cmocka_run_group_tests(tests, NULL, NULL);
+    return failed + cmocka_run_group_tests(ingesting, tables_begin, NULL) == 0 ? 0 : 1;
 }
