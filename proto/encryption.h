@@ -7,10 +7,8 @@
 #ifndef COLUMBA_PROTO_ENCRYPTION_H
 #define COLUMBA_PROTO_ENCRYPTION_H
 
+#include "base/cluster_format.h"
 #include "proto/content.h"
-
-/* The cluster format that has the setting. */
-#define ENCRYPTION_SINCE 22U
 
 /* On the wire and on disk. A setting only rises. */
 enum encryption { ENCRYPTION_UNSET = 0, ENCRYPTION_PLAIN = 1, ENCRYPTION_END_TO_END = 2 };

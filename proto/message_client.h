@@ -8,6 +8,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/cluster_format.h"
 #include "base/id.h"
 #include "base/limits.h"
 #include "base/slice.h"
@@ -67,8 +68,6 @@ struct message_send {
     F(ID, message) F(BYTES, content) F(U32, consistency) F(U32, move_after_ms) F(ID, after)
 /* As move_after_ms: TOO_LATE only if another attempt has moved the message. */
 #define SEND_FOLLOWS_MOVES UINT32_MAX
-/* The cluster format from which every node knows a moved message from an id conflict. */
-#define SEND_MOVES_SINCE 21u
 
 /* A register: a value of the application's own that changes by compare-and-set. */
 struct message_register_read {

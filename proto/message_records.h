@@ -8,11 +8,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/cluster_format.h"
 #include "base/error.h"
 #include "base/slice.h"
-
-/* The cluster format that brings them. */
-#define RECORDS_SINCE 20u
 
 #define RECORDS_MESSAGES(X)                                                                        \
     X(RECORDS_READ, 60, records_read, RecordsRead) /* -> RECORDS */                                \

@@ -8,6 +8,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/cluster_format.h"
 #include "base/error.h"
 #include "base/id.h"
 #include "base/limits.h"
@@ -143,7 +144,6 @@ enum {
     /* With FOLD: a replica that is still reloading its pending events responds STARTING. */
     READ_NO_WAIT = 256,
 };
-#define READ_NO_WAIT_SINCE 22u
 
 struct message_read {
     uint64_t topology_version;
@@ -197,7 +197,6 @@ struct message_rows {
     F(U32, row_count)                                                                              \
     F(BOOL, more) F(BOOL, has_channels) F(U64, fingerprint)
 
-#define READ_BATCH_SINCE 22u
 #define READ_BATCH_MAX PREVIEWS_MAX
 #define READ_BATCH_FLAGS (READ_DIGEST | READ_FINGERPRINT_SUFFICES)
 

@@ -8,6 +8,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/cluster_format.h"
 #include "base/error.h"
 #include "base/id.h"
 #include "base/limits.h"
@@ -24,8 +25,6 @@
 /* A gap is reported to begin this much earlier than the device was last complete. A message can
  * reach the user's log long after it was stored, when an outage holds up its fan-out. */
 #define SYNC_GAP_MARGIN_MS (24U * 3600000U)
-/* The cluster format that brings ACTIVITY and LAST_SEEN, and the rare writes of a device's row. */
-#define IDLE_SESSIONS_SINCE 22u
 
 #define SYNC_MESSAGES(X)                                                                           \
     X(SYNC, 48, sync, Sync) /* -> SYNC_EVENTS */                                                   \
@@ -191,7 +190,6 @@ struct message_tell {
     uint32_t user_count;
     bool needs_block_check; /* a receipt for one user, whom `from` may have blocked */
 };
-#define TELL_BLOCK_CHECK_SINCE 22u
 #define TELL_FIELDS(F)                                                                             \
     F(U64, topology_version)                                                                       \
     F(U32, kind)                                                                                   \

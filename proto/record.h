@@ -11,6 +11,7 @@
 #ifndef COLUMBA_PROTO_RECORD_H
 #define COLUMBA_PROTO_RECORD_H
 
+#include "base/cluster_format.h"
 #include "base/cursor.h"
 #include "base/id.h"
 
@@ -19,8 +20,6 @@
 /* A scan's position is a storage key. */
 #define RECORD_SCAN_POSITION_MAX_BYTES 255u
 
-/* The cluster format from which the change stream has parts and marks imports. */
-#define RECORD_PARTS_SINCE 22U
 #define RECORD_PARTS_MAX (UINT64_C(1) << 32)
 
 /* What the bytes of a key or value mean. */

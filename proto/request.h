@@ -27,6 +27,7 @@
 #ifndef COLUMBA_PROTO_REQUEST_H
 #define COLUMBA_PROTO_REQUEST_H
 
+#include "base/cluster_format.h"
 #include "proto/message.h"
 
 #define CLIENT_REQUESTS(X)                                                                         \
@@ -109,8 +110,6 @@ void request_called_set(struct message *message, uint64_t called);
 /* A hash of the request's target within its partition. */
 uint64_t request_target(const struct message *message);
 
-/* The cluster format that has profiles, conversation details, threads, bans and suspension. */
-#define PROFILES_SINCE 21u
 /* The format that the request needs, or 0. An older node would silently ignore its new fields. */
 uint16_t request_format(const struct message *message);
 

@@ -8,10 +8,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/cluster_format.h"
 #include "base/slice.h"
-
-/* The cluster format that brings them, partitions' names, and batches of rows. */
-#define TABLES_SINCE 23U
 
 #define TABLES_MESSAGES(X)                                                                         \
     X(PARTITIONS, 47, partitions, Partitions)                                                      \

@@ -12,11 +12,10 @@
 #ifndef COLUMBA_NODE_CORE_MACHINE_WRITE_RING_H
 #define COLUMBA_NODE_CORE_MACHINE_WRITE_RING_H
 
+#include "base/cluster_format.h"
 #include "node/core/core.h"
 
 #define WRITE_RING_ROW_FORMAT 1U
-/* The cluster format from which a crash relies on the ring. Earlier peers forget a full disk. */
-#define WRITE_RING_SINCE 23U
 #define WRITE_RING_SLOTS 256U
 /* Each commit rewrites the newest row, so rows are short. */
 #define WRITE_RING_ROW_TOKENS 32U

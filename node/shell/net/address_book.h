@@ -20,12 +20,11 @@
 
 #include <uv.h>
 
+#include "base/cluster_format.h"
 #include "node/shell/config/address.h"
 #include "node/shell/storage/node_file.h"
 
 #define ADDRESS_BOOK_FORMAT 1
-/* Host names and address updates need this cluster format in nodes, and protocol in clients. */
-#define HOST_NAMES_SINCE 20u
 #define HOST_NAMES_PROTOCOL 18u
 
 struct node;

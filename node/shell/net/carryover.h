@@ -25,12 +25,9 @@
 
 #include <uv.h>
 
+#include "base/cluster_format.h"
 #include "base/list.h"
 
-/* The cluster format whose clients accept a new ring on an open connection. */
-#define CARRYOVER_SINCE 22U
-/* The cluster format whose nodes accept a repeated HELLO. */
-#define CARRYOVER_PEERS_SINCE 23U
 /* For so long, clients should prefer other nodes: a reload takes about that. */
 #define CARRYOVER_RETRY_AFTER_MS 500U
 /* Polls and WELCOMEs in one round of step 3. */

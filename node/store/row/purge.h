@@ -12,9 +12,9 @@
 #ifndef COLUMBA_NODE_STORE_ROW_PURGE_H
 #define COLUMBA_NODE_STORE_ROW_PURGE_H
 
+#include "base/cluster_format.h"
 #include "node/store/row/row.h"
 
-#define PURGE_SINCE 23U
 /* A FENCE or HORIZON cell. */
 #define PURGE_CELL_BYTES 11U
 

@@ -1,6 +1,7 @@
 #include "node/core/task/cleanup/clean.h"
 
 #include "base/assert.h"
+#include "base/cluster_format.h"
 #include "node/core/replica/log/fold.h"
 #include "node/core/state.h"
 #include "node/core/task/cleanup/cache_sweep.h"
@@ -10,8 +11,6 @@
 /* An entry of the outbox may wait for a node that is gone, and so for the next change. */
 #define OUTBOX_PATIENCE_MS 30000u
 #define OUTBOX_LOOK_MS 100u
-/* A drop can uncover deleted rows for a while. Older releases would restore those from a backup. */
-#define TABLE_DROPS_SINCE 22u
 
 void clean_begin(struct core *core)
 {

@@ -14,11 +14,9 @@
 #ifndef COLUMBA_NODE_CORE_TASK_ERASE_NOTES_H
 #define COLUMBA_NODE_CORE_TASK_ERASE_NOTES_H
 
+#include "base/cluster_format.h"
 #include "node/core/effect.h"
 #include "node/core/task/cleanup/erase_pass.h"
-
-/* Until then, an older release may run on the store, and write rows without notes. */
-#define ERASE_NOTES_SINCE 23U
 
 /* The token, partition and table with which row keys begin. Zero: none. */
 struct erase_note {

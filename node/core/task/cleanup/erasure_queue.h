@@ -16,11 +16,11 @@
 #ifndef COLUMBA_NODE_CORE_TASK_ERASURE_QUEUE_H
 #define COLUMBA_NODE_CORE_TASK_ERASURE_QUEUE_H
 
+#include "base/cluster_format.h"
 #include "base/cursor.h"
 #include "node/core/machine/op.h"
 #include "node/core/task/cleanup/erasure.h"
 
-#define ERASURE_QUEUE_SINCE 22U
 #define ERASE_STAGE_BYTES 19U
 
 /* On disk. */

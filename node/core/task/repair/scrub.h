@@ -12,10 +12,8 @@
 #ifndef COLUMBA_NODE_CORE_TASK_SCRUB_H
 #define COLUMBA_NODE_CORE_TASK_SCRUB_H
 
+#include "base/cluster_format.h"
 #include "node/core/core.h"
-
-/* The cluster format. Nodes of earlier ones report no doubts. */
-#define SCRUB_SINCE 22U
 
 void scrub_tick(struct core *core);
 uint64_t scrub_next_due_ms(const struct core *core);

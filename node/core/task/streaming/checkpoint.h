@@ -15,8 +15,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/cluster_format.h"
+
 #define CHECKPOINT_FORMAT 1U
-#define CHECKPOINT_SINCE 22U
 
 struct core;
 

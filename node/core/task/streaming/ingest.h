@@ -20,12 +20,10 @@
 #ifndef COLUMBA_NODE_CORE_TASK_INGEST_H
 #define COLUMBA_NODE_CORE_TASK_INGEST_H
 
+#include "base/cluster_format.h"
 #include "base/list.h"
 #include "node/core/effect.h"
 #include "node/store/row/key.h"
-
-/* The cluster format whose hints say that they are hints. */
-#define INGEST_SINCE 23U
 
 struct core;
 struct staged_row;
