@@ -1,6 +1,7 @@
 #include "node/core/trace_steps.h"
 
 #include "base/assert.h"
+#include "node/core/coordinator/read/read.h"
 #include "node/core/state.h"
 
 static void step_send(struct core *core, const struct op *op, const struct message_trace *step)
@@ -42,6 +43,12 @@ void trace_plan(struct core *core, const struct op *op, enum trace_event event,
     }
 }
 
+/* Not by the write's `is_repair`, which a conditional change has too. */
+static bool is_repairing(const struct coordinated_read *read)
+{
+    return read != NULL && (read->repaired & read->awaited) != 0;
+}
+
 void trace_request(struct core *core, const struct op *op, uint16_t node,
                    const struct message *request)
 {
@@ -49,7 +56,7 @@ void trace_request(struct core *core, const struct op *op, uint16_t node,
         .event = TRACE_REQUEST, .node = name_of(&core->cluster, node), .type = request->type};
     if (request->type == MESSAGE_READ && (request->read.flags & READ_DIGEST) != 0) {
         step.event = TRACE_DIGEST;
-    } else if (request->type == MESSAGE_WRITE && request->write.is_repair) {
+    } else if (request->type == MESSAGE_WRITE && is_repairing(op->read)) {
         step.event = TRACE_REPAIR;
     }
     step_send(core, op, &step);
