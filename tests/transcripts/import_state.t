@@ -121,6 +121,8 @@ Other words for a status need --status. The import stops only if the column is k
   ! columba: -: the status '2', first in line 2, is unknown and makes no message unread (see --status)
   $ quietly columba import words.csv --status 2=read --status 1=delivered; receipts words
   b=read b=delivered b=sent
+  $ table 'plain 1,Read' 'plain 2,Unread' >plain.csv; quietly columba import plain.csv; receipts plain
+  b=read b=sent
 
 A conversation that is read in parts, with more unread messages than an inbox counts.
 

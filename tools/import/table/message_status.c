@@ -9,7 +9,7 @@
 
 static uint8_t status_named(struct slice word)
 {
-    static const char *const names[] = {[COLUMBA_RECEIPT_SENT] = "sent",
+    static const char *const names[] = {[COLUMBA_RECEIPT_SENT] = "sent unread",
                                         [COLUMBA_RECEIPT_DELIVERED] = "delivered",
                                         [COLUMBA_RECEIPT_READ] = "read seen"};
     for (int status = COLUMBA_RECEIPT_SENT; status <= COLUMBA_RECEIPT_READ; status++) {
