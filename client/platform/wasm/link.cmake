@@ -12,14 +12,14 @@ target_link_options(columba.wasm PRIVATE -mexec-model=reactor ${exports}
     -Wl,-z,stack-size=1048576 -Wl,--max-memory=2147483648)
 
 # The linker pads every index to five bytes. Binaryen writes the module again without the padding and
-# optimises it for size, which makes the download about 4% smaller. The module works the same without
-# this step.
+# optimises it for size, which makes the download about 4% smaller. A second pass finds what the first
+# has uncovered. The module works the same without this step.
 find_program(WASM_OPT wasm-opt)
 if(WASM_OPT)
     set(features simd bulk-memory sign-ext nontrapping-float-to-int mutable-globals multivalue)
     list(TRANSFORM features PREPEND --enable-)
     add_custom_command(TARGET columba.wasm POST_BUILD
-        COMMAND ${WASM_OPT} ${features} -Oz
+        COMMAND ${WASM_OPT} ${features} -Oz -Oz
             $<TARGET_FILE:columba.wasm> -o $<TARGET_FILE:columba.wasm>)
 endif()
 
