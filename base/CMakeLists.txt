@@ -9,6 +9,6 @@ if(NOT COLUMBA_CLIENT_ONLY)
 endif()
 
 columba_unit_test(http_policy LIBS columba_base PkgConfig::CURL)
-foreach(noun arena base cursor data_keys fastest_clock heap histogram hlc id log memory_budget name s3 s3_role utf8)
+foreach(noun arena base cursor data_keys fastest_clock heap histogram hlc id log memory_budget name pacer s3 s3_role utf8)
     columba_unit_test(${noun} LIBS columba_base)
 endforeach()

@@ -3,8 +3,8 @@ columba_library(columba_core
     FOLDERS . machine replica replica/log replica/page replica/session
         coordinator coordinator/channel coordinator/members coordinator/messages coordinator/read
         coordinator/crowd coordinator/records coordinator/rows coordinator/sync
-        task task/cleanup task/delivery task/repair task/streaming request request/change
-        request/tables
+        task task/cleanup task/delivery task/repair task/repair/before_22 task/streaming
+        request request/change request/tables
     LIBS columba_base columba_proto columba_ring columba_store PkgConfig::XXHASH)
 
 # Tests of whole cores: every order of what is under way between them (tests/unit/node/core/support/race_world.h).

@@ -8,7 +8,7 @@ uint64_t core_in_flight(const struct core *core)
 {
     /* Hints are there for the next process, too, and what differs between replicas. */
     const struct repair *repair = &core->repair;
-    uint32_t repairing = repair->mending + (repair->is_running ? 1 : 0);
+    uint32_t repairing = repair->mending + (repair->state == COMPARISON_ASKING ? 1 : 0);
     uint32_t replaying =
         core->hints.replays + core->hints.sent + repairing + core->fingerprints.is_scanning;
     COLUMBA_ASSERT(core->ops.running >= replaying); /* each is an operation */

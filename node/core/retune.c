@@ -5,6 +5,7 @@
 #include "base/assert.h"
 #include "node/core/coordinator/read/read.h"
 #include "node/core/state.h"
+#include "node/core/task/repair/scrub_state.h"
 
 bool quota_retune(struct quota *quota, struct memory *memory, const struct quota_limits *limits)
 {
@@ -62,7 +63,11 @@ bool core_retune(struct core *core, const struct core_config *config)
     running->hint_bytes_per_s = config->hint_bytes_per_s;
     running->repair_bytes_per_s = config->repair_bytes_per_s;
     running->fingerprint_bytes_per_s = config->fingerprint_bytes_per_s;
-    core->fingerprints.scan_due_ms = 0; /* a tiny rate may have put it days ahead */
+    /* A tiny rate may have put them days ahead. */
+    core->fingerprints.pacer = pacer_at(0);
+    for (unsigned lane = 0; lane < SCRUB_LANES; lane++) {
+        core->repair.scrub->lanes[lane].pacer = pacer_at(0);
+    }
     timeout_set(core, DEADLINE_WRITE, config->write_timeout_ms);
     timeout_set(core, DEADLINE_READ, config->read_timeout_ms);
     speculation_set(core, config->speculative_read_ms);

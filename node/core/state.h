@@ -47,6 +47,7 @@
 #include "node/core/task/cleanup/garbage.h"
 #include "node/core/task/streaming/ingest.h"
 #include "node/core/task/streaming/logs_take.h"
+#include "node/core/task/streaming/pairwise.h"
 #include "node/core/task/streaming/rebuild.h"
 #include "node/core/task/repair/repair.h"
 #include "node/core/task/streaming/streaming.h"

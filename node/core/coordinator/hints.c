@@ -190,7 +190,7 @@ void hints_keep(struct core *core, uint16_t node, const struct message *message)
         COLUMBA_ASSERT(core->hints.pending < core->hints.target_count);
         target->is_pending = true;
         core->hints.pending++;
-        hints_due_set(core, node, (core->now_ms + HINT_PAUSE_MS) * 1000);
+        hints_due_set(core, node, pacer_at(core->now_ms + HINT_PAUSE_MS));
     }
     target_touch(core, target);
     if (target->row_bytes >= HINT_ROW_BYTES) {
@@ -198,11 +198,11 @@ void hints_keep(struct core *core, uint16_t node, const struct message *message)
     }
 }
 
-void hints_due_set(struct core *core, uint16_t node, uint64_t due_us)
+void hints_due_set(struct core *core, uint16_t node, struct pacer due)
 {
     COLUMBA_ASSERT(node < core->hints.target_count);
-    uint64_t due_ms = (due_us + 999) / 1000;
-    core->hints.targets[node].due_us = due_us;
+    const uint64_t due_ms = pacer_due_ms(&due);
+    core->hints.targets[node].pacer = due;
     core->hints.due_ms = due_ms < core->hints.due_ms ? due_ms : core->hints.due_ms;
 }
 

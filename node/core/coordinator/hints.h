@@ -28,6 +28,7 @@
 #include "base/limits.h"
 #include "base/list.h"
 #include "base/memory.h"
+#include "base/pacer.h"
 #include "base/slice.h"
 #include "node/core/machine/op.h"
 #include "proto/frame.h"
@@ -58,12 +59,12 @@ struct hint_target {
     uint64_t last_batch; /* … and the batch that brings it */
     bool is_pending;     /* there may be rows */
     /* The replay's (task/hint_replay.h). */
-    op_ref replay;     /* a page is under way; 0: none */
-    uint8_t failures;  /* in a row */
-    bool is_full;      /* its disk, by its last answer */
-    uint64_t from;     /* rows before this one are gone */
-    uint64_t given_up; /* and those up to this one are to go */
-    uint64_t due_us;   /* the next message, or page */
+    op_ref replay;      /* a page is under way; 0: none */
+    uint8_t failures;   /* in a row */
+    bool is_full;       /* its disk, by its last answer */
+    uint64_t from;      /* rows before this one are gone */
+    uint64_t given_up;  /* and those up to this one are to go */
+    struct pacer pacer; /* the next message, or page */
 };
 
 struct hints {
@@ -98,7 +99,7 @@ void hints_batch_close(struct core *core);
 void hints_recover(struct core *core);
 
 /* When the replay has to look after the node again. */
-void hints_due_set(struct core *core, uint16_t node, uint64_t due_us);
+void hints_due_set(struct core *core, uint16_t node, struct pacer due);
 /* So much of what the node missed needs not be kept any more: it has it, or it was given up. */
 void hints_settle(struct core *core, uint16_t node, uint64_t messages, uint64_t bytes);
 /* There is nothing left for the node up to its row `last`. */

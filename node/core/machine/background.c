@@ -48,12 +48,12 @@ void background_slow_down(struct core *core)
     background->halved_ms = core->now_ms;
 }
 
-static uint64_t queueing_delay_ms(struct base_delay *base, uint64_t now_ms, uint32_t response_ms)
+uint32_t queueing_delay_ms(struct base_delay *base, uint64_t now_ms, uint32_t response_ms)
 {
     COLUMBA_ASSERT(now_ms >= base->measured_ms);
     const uint64_t base_ms = base->response_ms + (now_ms - base->measured_ms) / BASE_DRIFT_MS;
     if (base->measured_ms != 0 && response_ms > base_ms) {
-        return response_ms - base_ms;
+        return response_ms - (uint32_t)base_ms;
     }
     *base = (struct base_delay){.measured_ms = now_ms, .response_ms = response_ms};
     return 0;

@@ -57,6 +57,8 @@ struct background {
     uint32_t halvings; /* as of `halved_ms` */
 };
 
+/* Records a response time, and returns how much of it was spent in queues. */
+uint32_t queueing_delay_ms(struct base_delay *base, uint64_t now_ms, uint32_t response_ms);
 void background_sample(struct core *core, struct base_delay *base, uint32_t response_ms);
 /* Clients are delayed, here or on a peer that does a part of this node's background work. */
 void background_slow_down(struct core *core);

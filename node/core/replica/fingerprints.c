@@ -149,7 +149,8 @@ static void chunk_take(struct core *core, const struct pending_scan *scan, struc
         state->sweep = is_over ? (struct key_bytes){0} : chunk.next;
     }
     cost *= background_slowdown(core, BACKGROUND_FINGERPRINTS);
-    state->scan_due_ms = scan->begun_ms + cost * 1000 / scan->bytes_per_s;
+    state->pacer = pacer_at(scan->begun_ms);
+    pacer_charge(&state->pacer, scan->begun_ms, cost, scan->bytes_per_s);
 }
 
 static void scan_done(struct core *core, struct op *op, const struct event *event)
@@ -171,7 +172,7 @@ static uint64_t scan_due_ms(const struct core *core)
     const struct fingerprints *state = &core->fingerprints;
     const bool may_scan = is_in_use(core) && !state->is_scanning && core->mode == NODE_SERVING &&
                           core->batch.durable >= state->keyed_batch;
-    return may_scan ? state->scan_due_ms : UINT64_MAX;
+    return may_scan ? pacer_due_ms(&state->pacer) : UINT64_MAX;
 }
 
 static void scan_start(struct core *core, struct key_bytes begin, struct key_bytes end)
@@ -185,7 +186,7 @@ static void scan_start(struct core *core, struct key_bytes begin, struct key_byt
                                      .fingerprint_key = state->key,
                                      .limit_rows = FINGERPRINT_SCAN_CONVERSATIONS,
                                      .limit_bytes = SWEEP_STEP_BYTES};
-    state->scan_due_ms = core->now_ms + RETRY_MS;
+    state->pacer = pacer_at(core->now_ms + RETRY_MS);
     struct op *op = op_begin_coordinated(core);
     if (op == NULL) {
         return;

@@ -15,6 +15,7 @@
 #ifndef COLUMBA_NODE_CORE_REPLICA_FINGERPRINTS_H
 #define COLUMBA_NODE_CORE_REPLICA_FINGERPRINTS_H
 
+#include "base/pacer.h"
 #include "node/store/row/key.h"
 #include "proto/message.h"
 
@@ -30,7 +31,7 @@ struct fingerprints {
     struct key_bytes sweep; /* where the sweep continues; size 0: it is over */
     uint64_t swept;         /* conversations */
     uint64_t swept_bytes;
-    uint64_t scan_due_ms;
+    struct pacer pacer;
     bool has_key; /* every written row asks */
     bool is_scanning;
 };

@@ -9,7 +9,7 @@
 #include "node/shell/node.h"
 
 /* A job that was held up catches up by this much at most, or it would do so at full speed. */
-#define CREDIT_MAX_NS UINT64_C(250000000)
+#define CREDIT_MAX_MS 250U
 
 static void job_work_run(uv_work_t *work)
 {
@@ -183,17 +183,16 @@ void job_pace(struct job *job, uint64_t bytes)
     if (bytes <= job->paced_bytes) {
         return;
     }
-    const uint64_t bytes_per_ms = job->bytes_per_s / 1000;
-    const uint64_t cost_ms = bytes / bytes_per_ms - job->paced_bytes / bytes_per_ms;
-    const uint64_t cost_ns = cost_ms * 1000000u * atomic_load(&job->node->turn.job_slowdown);
-    const uint64_t past_ns = uv_hrtime() - job->begun_ns;
-    const uint64_t due_ns = MAX(job->paced_ns + cost_ns, past_ns - MIN(past_ns, CREDIT_MAX_NS));
+    const uint64_t rate = job->bytes_per_s / atomic_load(&job->node->turn.job_slowdown);
+    const uint64_t past_ms = job_elapsed_ms(job);
+    /* The time that these bytes took counts for them, but little of what is left over. */
+    pacer_charge(&job->pacer, 0, bytes - job->paced_bytes, rate);
+    pacer_charge(&job->pacer, past_ms - MIN(past_ms, CREDIT_MAX_MS), 0, rate);
     job->paced_bytes = bytes;
-    job->paced_ns = due_ns;
-    if (due_ns > past_ns) {
-        uint64_t left_ns = due_ns - past_ns;
-        const struct timespec pause = {.tv_sec = (time_t)(left_ns / 1000000000u),
-                                       .tv_nsec = (long)(left_ns % 1000000000u)};
+    if (pacer_due_ms(&job->pacer) > past_ms) {
+        const uint64_t left_ms = pacer_due_ms(&job->pacer) - past_ms;
+        const struct timespec pause = {.tv_sec = (time_t)(left_ms / 1000),
+                                       .tv_nsec = (long)(left_ms % 1000 * 1000000)};
         nanosleep(&pause, NULL);
     }
 }

@@ -18,6 +18,7 @@
 
 #include "base/error.h"
 #include "base/list.h"
+#include "base/pacer.h"
 #include "node/core/machine/tasks.h"
 #include "node/shell/maintenance/job_note.h"
 
@@ -40,7 +41,7 @@ struct job {
     uint64_t begun_ns;
     uint64_t bytes_per_s; /* background_write_rate at that time */
     uint64_t paced_bytes; /* its thread's, as of the last job_pace … */
-    uint64_t paced_ns;    /* … and when they were due, since it began */
+    struct pacer pacer;   /* … and when they were due, since it began */
     struct job_note note; /* its thread's; `kind` is NULL where it does not resume */
     /* Written by its thread, read by the core's. */
     _Atomic uint64_t progress;

@@ -76,12 +76,12 @@ void erase_op_end(struct core *core, struct op *op, struct erase_sweep *sweep,
 
 static void sweep_pace(const struct core *core, struct erase_sweep *sweep)
 {
-    const uint64_t bytes_per_ms =
-        background_rate(core, BACKGROUND_ERASURE, sweep->bytes_per_s / 1000);
-    if (bytes_per_ms > 0) {
-        sweep->due_ms += sweep->unpaced_bytes / bytes_per_ms;
-        sweep->unpaced_bytes %= bytes_per_ms;
+    const uint64_t rate = background_rate(core, BACKGROUND_ERASURE, sweep->bytes_per_s);
+    if (rate > 0) {
+        pacer_charge(&sweep->pacer, sweep->due_ms, sweep->unpaced_bytes, rate);
+        sweep->due_ms = pacer_due_ms(&sweep->pacer);
     }
+    sweep->unpaced_bytes = 0;
     if (sweep->mode != SWEEP_HIDING) {
         sweep->due_ms += background_rest_ms(core, BACKGROUND_ERASURE, STEP_MS);
     }

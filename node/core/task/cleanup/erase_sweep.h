@@ -7,6 +7,7 @@
 #ifndef COLUMBA_NODE_CORE_TASK_ERASE_SWEEP_H
 #define COLUMBA_NODE_CORE_TASK_ERASE_SWEEP_H
 
+#include "base/pacer.h"
 #include "node/core/machine/op.h"
 #include "node/core/task/cleanup/erasure.h"
 #include "node/core/task/cleanup/token_ranges.h"
@@ -48,6 +49,7 @@ struct erase_sweep {
     bool is_busy; /* a step, or another operation of the owner, is in flight */
     uint64_t due_ms;
     uint64_t unpaced_bytes;
+    struct pacer pacer;
     enum columba_error error; /* of the last step */
 
     uint8_t *chunk; /* SWEEP_BATCH: a copy of the last one, or NULL */

@@ -95,7 +95,7 @@ static void replay_end(struct core *core, struct op *op)
     target->replay = 0;
     core->hints.replays--;
     if (replay->has_failed) {
-        target->due_us = (core->now_ms + pause_ms(target)) * 1000;
+        target->pacer = pacer_at(core->now_ms + pause_ms(target));
         target->failures =
             (uint8_t)(target->failures < UINT8_MAX ? target->failures + 1 : UINT8_MAX);
     } else {
@@ -104,7 +104,7 @@ static void replay_end(struct core *core, struct op *op)
     if (replay->gives_up && !replay->has_failed && replay->begun_count == 0) {
         target->from = target->given_up + 1;
     } else if (!replay->has_failed && replay->begun_count == 0) {
-        target->due_us = (core->now_ms + HINT_PAUSE_MS) * 1000;
+        target->pacer = pacer_at(core->now_ms + HINT_PAUSE_MS);
         if (replay->sees_all) {
             hints_emptied(core, replay->node, replay->last);
         }
@@ -348,16 +348,13 @@ static bool may_send(const struct core *core, const struct replay *replay)
     const struct hint_target *target = &core->hints.targets[replay->node];
     uint32_t window = HINT_WINDOW >> (target->failures < 6 ? target->failures : 6);
     return !replay->has_failed && replay->under_way < window &&
-           target->due_us <= (core->now_ms + HINT_BURST_MS) * 1000;
+           pacer_due_ms(&target->pacer) <= core->now_ms + HINT_BURST_MS;
 }
 
 static void pace(const struct core *core, struct hint_target *target, uint32_t bytes)
 {
-    COLUMBA_ASSERT(core->config.hint_bytes_per_s > 0);
-    uint64_t now_us = core->now_ms * 1000;
-    uint64_t from_us = target->due_us > now_us ? target->due_us : now_us;
-    bytes *= background_slowdown(core, BACKGROUND_HINTS);
-    target->due_us = from_us + bytes * UINT64_C(1000000) / core->config.hint_bytes_per_s;
+    const uint64_t rate = background_rate(core, BACKGROUND_HINTS, core->config.hint_bytes_per_s);
+    pacer_charge(&target->pacer, core->now_ms, bytes, rate);
 }
 
 /* Ends it, too, when all that was sent is answered and no more will be. */
@@ -381,8 +378,8 @@ static void replay_go_on(struct core *core, struct op *op)
     }
     if (replay->under_way == 0 && (is_over || replay->has_failed)) {
         replay_end(core, op);
-    } else if (target->due_us > core->now_ms * 1000) {
-        hints_due_set(core, replay->node, target->due_us);
+    } else if (pacer_due_ms(&target->pacer) > core->now_ms) {
+        hints_due_set(core, replay->node, target->pacer);
     }
 }
 
@@ -429,7 +426,7 @@ static void replay_begin(struct core *core, uint16_t node)
     struct op *op = op_begin_coordinated(core);
     struct replay *replay = op == NULL ? NULL : op_allocate(op, sizeof(*replay));
     if (replay == NULL || !page_query(core, op, node)) {
-        hints_due_set(core, node, (core->now_ms + HINT_PAUSE_MS) * 1000);
+        hints_due_set(core, node, pacer_at(core->now_ms + HINT_PAUSE_MS));
         if (op != NULL) {
             op_end(core, op);
         }
@@ -463,8 +460,8 @@ static void target_look(struct core *core, uint16_t node)
     const struct hint_target *target = &core->hints.targets[node];
     struct op *op = target->replay == 0 ? NULL : op_find(core, target->replay);
     COLUMBA_ASSERT((op == NULL) == (target->replay == 0));
-    if (target->due_us > core->now_ms * 1000) {
-        hints_due_set(core, node, target->due_us);
+    if (pacer_due_ms(&target->pacer) > core->now_ms) {
+        hints_due_set(core, node, target->pacer);
     } else if (op != NULL && ((const struct replay *)op->request)->is_read) {
         replay_go_on(core, op);
     } else if (op == NULL && may_begin(core, node)) {
@@ -482,7 +479,7 @@ void hint_replay_reached(struct core *core, uint16_t node)
     }
     if (target->is_pending && target->replay == 0) {
         target->failures = 0;
-        hints_due_set(core, node, core->now_ms * 1000);
+        hints_due_set(core, node, pacer_at(core->now_ms));
     }
 }
 

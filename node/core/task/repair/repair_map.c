@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "node/core/task/repair/before_22/rounds.h"
 
 static const uint64_t piece_mask = (UINT64_C(1) << CHANGES_SHIFT) - 1;
 
@@ -16,8 +17,7 @@ static bool piece_begins(uint64_t token)
     return (token & piece_mask) == 0;
 }
 
-/* Those that are ordered in any way, or among the others. */
-static uint32_t orders_count(const struct repair_peer *peer, const struct changes *others)
+uint32_t repair_peer_count(const struct repair_peer *peer, const struct changes *others)
 {
     uint32_t count = 0;
     for (unsigned i = 0; i < CHANGES_PIECES / 64; i++) {
@@ -25,6 +25,19 @@ static uint32_t orders_count(const struct repair_peer *peer, const struct change
         count += bits == 0 ? 0 : (uint32_t)__builtin_popcountll(bits);
     }
     return count;
+}
+
+void repair_peer_add(const struct repair_peer *peer, const struct changes *pieces,
+                     struct changes *added)
+{
+    for (unsigned i = 0; i < CHANGES_PIECES / 64; i++) {
+        added->bits[i] |= peer->shared.bits[i] & (pieces == NULL ? UINT64_MAX : pieces->bits[i]);
+    }
+}
+
+bool repair_peer_is_due(const struct repair_peer *peer, uint32_t piece)
+{
+    return changes_has(&peer->changed, piece) || changes_has(&peer->ordered, piece);
 }
 
 /* ---- who shares what ---- */
@@ -77,29 +90,11 @@ void repair_map_clear(struct repair_map *map, struct memory *memory)
 
 /* ---- what is to be compared ---- */
 
-static void rounds_begin(struct repair_map *map, const struct changes *pieces, uint64_t unix_ms)
-{
-    for (uint32_t piece = 0; piece < CHANGES_PIECES; piece++) {
-        if (pieces == NULL || changes_has(pieces, piece)) {
-            map->rounds[piece].begun_s = (uint32_t)(unix_ms / 1000);
-        }
-    }
-}
-
-/* Of those that both hold; NULL: all. */
-static void shared_add(const struct repair_peer *peer, const struct changes *pieces,
-                       struct changes *added)
-{
-    for (unsigned i = 0; i < CHANGES_PIECES / 64; i++) {
-        added->bits[i] |= peer->shared.bits[i] & (pieces == NULL ? UINT64_MAX : pieces->bits[i]);
-    }
-}
-
 void repair_map_change(struct repair_map *map, const struct changes *pieces, uint64_t unix_ms)
 {
     rounds_begin(map, pieces, unix_ms);
     for (uint16_t node = 0; node < map->peer_count; node++) {
-        shared_add(&map->peers[node], pieces, &map->peers[node].changed);
+        repair_peer_add(&map->peers[node], pieces, &map->peers[node].changed);
     }
 }
 
@@ -140,67 +135,18 @@ void repair_map_under_way(const struct repair_map *map, const struct cluster *cl
     }
 }
 
-void repair_map_order(struct repair_map *map, const struct changes *pieces, uint64_t unix_ms)
-{
-    rounds_begin(map, pieces, unix_ms);
-    for (uint16_t node = 0; node < map->peer_count; node++) {
-        shared_add(&map->peers[node], pieces, &map->peers[node].ordered);
-    }
-}
-
-void repair_map_order_tables(struct repair_map *map, const struct changes *pieces, uint64_t tables)
-{
-    COLUMBA_ASSERT(tables != 0);
-    map->tables |= tables;
-    for (uint16_t node = 0; node < map->peer_count; node++) {
-        shared_add(&map->peers[node], pieces, &map->peers[node].partly);
-    }
-}
-
-/* Those that would have been compared with the node only by order may end without it. */
-static void rounds_spoil(struct repair_map *map, const struct repair_peer *peer)
-{
-    for (uint32_t piece = 0; piece < CHANGES_PIECES; piece++) {
-        if (changes_has(&peer->ordered, piece) && !changes_has(&peer->changed, piece)) {
-            map->rounds[piece].begun_s = 0;
-        }
-    }
-}
-
-void repair_map_order_drop(struct repair_map *map)
-{
-    map->tables = 0;
-    for (uint16_t node = 0; node < map->peer_count; node++) {
-        rounds_spoil(map, &map->peers[node]);
-        memset(&map->peers[node].partly, 0, sizeof(map->peers[node].partly));
-        memset(&map->peers[node].ordered, 0, sizeof(map->peers[node].ordered));
-    }
-}
-
 uint32_t repair_map_due(const struct repair_map *map, uint16_t node)
 {
     COLUMBA_ASSERT(node < map->peer_count);
     const struct repair_peer *peer = &map->peers[node];
-    return orders_count(peer, &peer->changed);
-}
-
-uint32_t repair_map_ordered(const struct repair_map *map, uint16_t node)
-{
-    COLUMBA_ASSERT(node < map->peer_count);
-    const struct repair_peer *peer = &map->peers[node];
-    return orders_count(peer, &peer->ordered);
+    return repair_peer_count(peer, &peer->changed);
 }
 
 /* ---- one stretch after the other ---- */
 
-static bool is_due(const struct repair_peer *peer, uint32_t piece)
-{
-    return changes_has(&peer->changed, piece) || changes_has(&peer->ordered, piece);
-}
-
 static bool is_due_partly(const struct repair_peer *peer, uint32_t piece)
 {
-    return !is_due(peer, piece) && changes_has(&peer->partly, piece);
+    return !repair_peer_is_due(peer, piece) && changes_has(&peer->partly, piece);
 }
 
 static void due_clear(struct repair_peer *peer, uint32_t piece)
@@ -222,11 +168,11 @@ static uint64_t stretch_take(const struct repair_map *map, struct repair_peer *p
 {
     uint64_t last = piece_last(token);
     if (piece_begins(token)) {
-        peer->tables = is_due(peer, piece_of(token)) ? 0 : map->tables;
+        peer->tables = repair_peer_is_due(peer, piece_of(token)) ? 0 : map->tables;
         peer->was_ordered = false;
         due_clear(peer, piece_of(token));
     }
-    while (last < range_last && (peer->tables == 0 ? is_due(peer, piece_of(last + 1))
+    while (last < range_last && (peer->tables == 0 ? repair_peer_is_due(peer, piece_of(last + 1))
                                                    : is_due_partly(peer, piece_of(last + 1)))) {
         due_clear(peer, piece_of(last + 1));
         last = piece_last(last + 1);
@@ -243,7 +189,7 @@ bool repair_map_take(struct repair_map *map, const struct cluster *cluster, uint
     for (uint64_t last;; token = last + 1) {
         const struct ring_range range = placement_range_at(topology, token);
         /* One that was begun in its middle was due when it was. */
-        bool is_taken = !piece_begins(token) || is_due(peer, piece_of(token)) ||
+        bool is_taken = !piece_begins(token) || repair_peer_is_due(peer, piece_of(token)) ||
                         is_due_partly(peer, piece_of(token));
         last = is_taken ? stretch_take(map, peer, token, range.up_to) : piece_last(token);
         if (is_taken && cluster_replicates(cluster, range.replicas, node) &&
@@ -276,28 +222,6 @@ static bool piece_goes_on(const struct cluster *cluster, uint16_t node, uint64_t
     return false;
 }
 
-/* Was it compared with all, since the round began? */
-static bool round_is_over(const struct repair_map *map, uint32_t piece)
-{
-    for (uint16_t node = 0; node < map->peer_count; node++) {
-        const struct repair_peer *peer = &map->peers[node];
-        if (is_due(peer, piece) || changes_has(&peer->broken, piece)) {
-            return false;
-        }
-    }
-    return true;
-}
-
-static void round_end(struct repair_round *round, bool is_quiet, uint64_t unix_ms)
-{
-    uint32_t through_s = is_quiet                                                  ? round->begun_s
-                         : round->had_s != 0 && round->begun_s > round->had_from_s ? round->had_s
-                                                                                   : 0;
-    round->through_s = through_s > round->through_s ? through_s : round->through_s;
-    round->had_s = round->begun_s;
-    round->had_from_s = (uint32_t)(unix_ms / 1000);
-}
-
 void repair_map_alike(struct repair_map *map, const struct cluster *cluster, uint16_t node,
                       const struct repair_stretch *stretch, const struct repair_news *news)
 {
@@ -311,9 +235,7 @@ void repair_map_alike(struct repair_map *map, const struct cluster *cluster, uin
         if (!changes_has(&peer->broken, piece) &&
             (piece < last || !piece_goes_on(cluster, node, stretch->last))) {
             changes_set(&peer->compared, piece);
-            if (round_is_over(map, piece)) {
-                round_end(&map->rounds[piece], !changes_has(news->written, piece), news->unix_ms);
-            }
+            round_advance(map, piece, news);
         }
     }
 }
@@ -336,19 +258,4 @@ void repair_map_return(struct repair_map *map, uint16_t node, const struct repai
     for (uint32_t piece = piece_of(stretch->first); piece <= piece_of(stretch->last); piece++) {
         changes_set(&map->peers[node].broken, piece);
     }
-}
-
-void repair_map_doubt(struct repair_map *map)
-{
-    memset(map->rounds, 0, CHANGES_PIECES * sizeof(*map->rounds));
-}
-
-uint64_t repair_map_through_ms(const struct repair_map *map, uint32_t piece, uint64_t unix_ms)
-{
-    for (uint16_t node = 0; node < map->peer_count; node++) {
-        if (changes_has(&map->peers[node].shared, piece)) {
-            return map->rounds[piece].through_s * UINT64_C(1000);
-        }
-    }
-    return unix_ms;
 }

@@ -7,12 +7,6 @@
  *   partly    … for some tables only: that is no part of a round, and nothing is known by it
  *   compared  it was, wholly, since this replica began to be rebuilt (task/rebuild.h)
  *
- * A *round* of a piece begins when it is to be compared with all of them, and ends when that was
- * done with each. What was on any replica when it began is then on this one; and on all, if nothing
- * came to this one since: else with the next round that begins after the end of this one, for what
- * came late may have been found on one replica after another one was compared. So the piece is
- * *repaired through* the begin of a round, which is what deletions wait for (task/garbage.h).
- *
  * What is taken to be compared is cleared before that begins, so a write meanwhile counts anew. A
  * piece that could not be compared, or in which a row could not be mended, is put back, and is
  * `broken` until it is taken from its begin again: a range may end in the middle of it. If it was
@@ -71,6 +65,13 @@ static inline uint32_t piece_of(uint64_t token)
     return (uint32_t)(token >> CHANGES_SHIFT);
 }
 
+/* Pieces that are ordered in any way, or among the others. */
+uint32_t repair_peer_count(const struct repair_peer *peer, const struct changes *others);
+/* Adds those of the pieces that both nodes hold. NULL: all pieces. */
+void repair_peer_add(const struct repair_peer *peer, const struct changes *pieces,
+                     struct changes *added);
+bool repair_peer_is_due(const struct repair_peer *peer, uint32_t piece);
+
 /* For every node that holds some of them. NULL: all pieces. */
 void repair_map_change(struct repair_map *map, const struct changes *pieces, uint64_t unix_ms);
 /* This node has what the other one had in these pieces: they count as compared, and are not due
@@ -82,13 +83,9 @@ void repair_map_restart(struct repair_map *map, uint64_t unix_ms);
 /* Those whose round goes on with nodes that can be reached. */
 void repair_map_under_way(const struct repair_map *map, const struct cluster *cluster,
                           struct changes *out_pieces);
-void repair_map_order(struct repair_map *map, const struct changes *pieces, uint64_t unix_ms);
-void repair_map_order_tables(struct repair_map *map, const struct changes *pieces, uint64_t tables);
-void repair_map_order_drop(struct repair_map *map);
 
-/* How many are to be compared with the node; … because of an order. */
+/* How many are to be compared with the node. */
 uint32_t repair_map_due(const struct repair_map *map, uint16_t node);
-uint32_t repair_map_ordered(const struct repair_map *map, uint16_t node);
 
 /* The next stretch that is to be compared with the node, from the token on. False: there is none up
  * to the ring's end. */
@@ -104,11 +101,5 @@ void repair_map_alike(struct repair_map *map, const struct cluster *cluster, uin
 void repair_map_return(struct repair_map *map, uint16_t node, const struct repair_stretch *stretch);
 /* Before repair_map_alike, where only this replica has all: it stays due, so that no round ends. */
 void repair_map_again(struct repair_map *map, uint16_t node, const struct repair_stretch *stretch);
-
-/* A clock was wrong that said when rounds began. */
-void repair_map_doubt(struct repair_map *map);
-/* All replicas of the piece have what any of them had by then. Where there is no other replica:
- * always. Unix time; 0: not known. */
-uint64_t repair_map_through_ms(const struct repair_map *map, uint32_t piece, uint64_t unix_ms);
 
 #endif

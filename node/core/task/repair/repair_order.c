@@ -2,35 +2,21 @@
 
 #include "base/assert.h"
 #include "node/core/state.h"
+#include "node/core/task/repair/before_22/orders.h"
 #include "node/core/task/repair/scrub_order.h"
 #include "node/core/task/repair/scrub_report.h"
 
 /* Nodes that cannot be reached are waited for so long. */
 #define REACH_MS 10000u
 
-/* The pieces of which some lies behind one token and up to the other one, around the ring. */
-static void pieces_between(uint64_t after, uint64_t up_to, struct changes *out_pieces)
-{
-    uint64_t first = after + 1;
-    uint32_t last_piece = piece_of(up_to) + (first > up_to ? CHANGES_PIECES : 0);
-    memset(out_pieces, 0, sizeof(*out_pieces));
-    for (uint32_t piece = piece_of(first); piece <= last_piece; piece++) {
-        changes_set(out_pieces, piece % CHANGES_PIECES);
-    }
-}
-
 static void order_set(struct core *core, uint64_t task, uint64_t after, uint64_t up_to,
                       uint64_t tables)
 {
     struct repair *repair = &core->repair;
-    struct changes pieces;
-    pieces_between(after, up_to, &pieces);
     if (repair->uses_scrub) {
         scrub_order_add(core, after, up_to, tables);
-    } else if (tables == 0) {
-        repair_map_order(&repair->map, &pieces, core->unix_ms);
     } else {
-        repair_map_order_tables(&repair->map, &pieces, tables);
+        orders_add(core, after, up_to, tables);
     }
     if (repair->order.task != task) {
         repair->order = (struct repair_order){.task = task,
@@ -45,43 +31,6 @@ void repair_order_begin(struct core *core, uint64_t after, uint64_t up_to, uint6
     const struct task *task = task_running(&core->tasks, TASK_REPAIR);
     task = task != NULL ? task : task_begin(&core->tasks, TASK_REPAIR, core->unix_ms);
     order_set(core, task == NULL ? 0 : task->id, after, up_to, tables);
-}
-
-/* How many pieces are to be compared because of it. */
-static uint32_t order_left(const struct core *core, bool is_reachable)
-{
-    const struct repair_map *map = &core->repair.map;
-    uint32_t left = 0;
-    for (uint16_t node = 0; node < map->peer_count; node++) {
-        bool is_up = core->cluster.peers[node].state == PEER_UP;
-        left += is_up == is_reachable ? repair_map_ordered(map, node) : 0;
-    }
-    return left;
-}
-
-/* The first node that cannot be reached, and is to be compared with. */
-static struct slice awaited_name(const struct core *core)
-{
-    const struct repair_map *map = &core->repair.map;
-    for (uint16_t node = 0; node < map->peer_count; node++) {
-        const struct peer *peer = &core->cluster.peers[node];
-        if (peer->state != PEER_UP && peer->position != POSITION_NONE &&
-            repair_map_ordered(map, node) > 0) {
-            return core->cluster.topology->nodes[peer->position].name;
-        }
-    }
-    return slice_of(NULL, 0);
-}
-
-static struct scrub_backlog order_backlog(const struct core *core)
-{
-    if (core->repair.uses_scrub) {
-        return scrub_order_backlog(core);
-    }
-    const uint32_t reachable = order_left(core, true) + (core->repair.is_comparing ? 1 : 0);
-    const uint32_t held_up = order_left(core, false);
-    return (struct scrub_backlog){
-        .left = reachable + held_up, .held_up = held_up, .awaited = awaited_name(core)};
 }
 
 static void order_end(struct core *core, struct task *task, enum columba_error error,
@@ -115,7 +64,8 @@ void repair_order_look(struct core *core)
     if (order->task != task->id) {
         order_set(core, task->id, 0, 0, 0);
     }
-    const struct scrub_backlog backlog = order_backlog(core);
+    const struct scrub_backlog backlog =
+        core->repair.uses_scrub ? scrub_order_backlog(core) : orders_backlog(core);
     const uint32_t left = backlog.left;
     if (left > backlog.held_up || order->reached_ms == 0) { /* 0: resumed after a start */
         order->reached_ms = core->now_ms;

@@ -6,8 +6,8 @@
 #include "node/core/machine/doubts.h"
 #include "node/core/machine/partition.h"
 #include "node/core/state.h"
+#include "node/core/task/repair/before_22/orders.h"
 #include "node/core/task/repair/scrub_notes.h"
-#include "node/core/task/repair/scrub_pace.h"
 #include "node/core/task/repair/scrub_report.h"
 #include "node/core/task/repair/scrub_row.h"
 #include "node/core/task/repair/scrub_worker.h"
@@ -167,7 +167,7 @@ static uint64_t slot_due_ms(const struct core *core, enum scrub_lane_kind kind, 
     const struct scrub_lane *lane = &core->repair.scrub->lanes[kind];
     const struct scrub_worker *worker = lane->workers[slot];
     if (worker == NULL) {
-        return lane->may_have_work ? scrub_pace_due_ms(core, kind) : UINT64_MAX;
+        return lane->may_have_work ? pacer_due_ms(&lane->pacer) : UINT64_MAX;
     }
     if (worker->is_running) {
         return UINT64_MAX;
@@ -176,7 +176,7 @@ static uint64_t slot_due_ms(const struct core *core, enum scrub_lane_kind kind, 
     if (worker->is_finished || worker->survey.has_own) {
         return worker->due_ms;
     }
-    return MAX(worker->due_ms, scrub_pace_due_ms(core, kind));
+    return MAX(worker->due_ms, pacer_due_ms(&lane->pacer));
 }
 
 static void slot_run(struct core *core, enum scrub_lane_kind kind, unsigned slot)
@@ -206,7 +206,6 @@ static void lane_run(struct core *core, enum scrub_lane_kind kind)
 {
     struct scrub_lane *lane = &core->repair.scrub->lanes[kind];
     bool has_worker = false;
-    scrub_pace_pay(core, kind);
     for (unsigned slot = 0; slot < SCRUB_WORKERS; slot++) {
         if (core->now_ms >= slot_due_ms(core, kind, slot)) {
             slot_run(core, kind, slot);

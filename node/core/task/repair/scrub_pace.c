@@ -7,8 +7,6 @@
 
 /* At the default repair_rate this is 1 GiB/s, more than a lane's workers can read. */
 #define ORDER_FACTOR 64U
-/* Keeps the product with a rate from overflowing after a long pause. */
-#define CREDIT_MAX_MS 60000U
 
 /* A scrub takes at most half its interval, which leaves time for outages. The size on disk is
  * compressed, but is known before the first scrub. */
@@ -30,22 +28,4 @@ uint64_t scrub_rate(const struct core *core, enum scrub_lane_kind kind)
     const uint64_t rate =
         background_rate(core, is_late ? BACKGROUND_LATE_REPAIR : BACKGROUND_REPAIR, ceiling);
     return MAX(rate, rate_floor(core) + 1);
-}
-
-void scrub_pace_pay(struct core *core, enum scrub_lane_kind kind)
-{
-    struct scrub_lane *lane = &core->repair.scrub->lanes[kind];
-    COLUMBA_ASSERT(core->now_ms >= lane->paid_ms);
-    const uint64_t elapsed_ms = MIN(core->now_ms - lane->paid_ms, CREDIT_MAX_MS);
-    const uint64_t credit = elapsed_ms * scrub_rate(core, kind) / 1000;
-    if (credit > 0 || lane->debt_bytes == 0) {
-        lane->debt_bytes -= MIN(lane->debt_bytes, credit);
-        lane->paid_ms = core->now_ms;
-    }
-}
-
-uint64_t scrub_pace_due_ms(const struct core *core, enum scrub_lane_kind kind)
-{
-    const struct scrub_lane *lane = &core->repair.scrub->lanes[kind];
-    return lane->paid_ms + lane->debt_bytes * 1000 / scrub_rate(core, kind);
 }

@@ -11,6 +11,7 @@
 #ifndef COLUMBA_NODE_CORE_TASK_SCRUB_STATE_H
 #define COLUMBA_NODE_CORE_TASK_SCRUB_STATE_H
 
+#include "base/pacer.h"
 #include "node/core/machine/cluster.h"
 #include "node/core/replica/log/fold_for.h"
 #include "node/core/task/repair/survey.h"
@@ -96,8 +97,7 @@ struct scrub_worker {
 struct scrub_lane {
     struct scrub_worker *workers[SCRUB_WORKERS];
     bool may_have_work;
-    uint64_t debt_bytes; /* read, and not yet paid for by waiting */
-    uint64_t paid_ms;
+    struct pacer pacer;
     uint64_t idle_ms; /* when it last had no worker */
 };
 

@@ -164,7 +164,8 @@ static void step_fail(struct core *core, struct op *op)
 static void bytes_charge(struct core *core, struct scrub_worker *worker, uint64_t bytes)
 {
     struct scrub_lane *lane = &core->repair.scrub->lanes[worker->lane];
-    lane->debt_bytes += worker->lane == LANE_DOUBT ? MAX(bytes, SEEK_BYTES) : bytes;
+    const uint64_t cost = worker->lane == LANE_DOUBT ? MAX(bytes, SEEK_BYTES) : bytes;
+    pacer_charge(&lane->pacer, core->now_ms, cost, scrub_rate(core, worker->lane));
     worker->unsaved_bytes += bytes;
     if (worker->lane == LANE_ROUTINE) {
         worker->range->pass_bytes += bytes;

@@ -204,7 +204,7 @@ static void giver_fail(struct core *core, struct op *op)
     COLUMBA_ASSERT(take->position < REPLICAS_MAX);
     take->failed |= (uint16_t)(1u << take->position);
     take->after.size = 0; /* what it gave is known when it comes again */
-    take->due_ms = core->now_ms + PAUSE_LOGS_MS;
+    take->pacer = pacer_at(core->now_ms + PAUSE_LOGS_MS);
     page_over(core, op);
 }
 
@@ -248,8 +248,8 @@ static void logs_answered(struct core *core, struct op *op, uint16_t node,
         giver_pass(core, is_own);
     }
     if (is_answer) {
-        take->due_ms =
-            core->now_ms + message->logs.packed.size * 1000 / stream_pace_bytes_per_s(core);
+        pacer_charge(&take->pacer, core->now_ms, message->logs.packed.size,
+                     stream_pace_bytes_per_s(core));
     }
     batch_wait_op(&core->batch, op, page_durable);
 }
@@ -323,7 +323,8 @@ static bool seen_allocate(struct core *core)
 void logs_take_tick(struct core *core)
 {
     struct logs_take *take = &core->logs_take;
-    while (take->is_begun && !take->is_done && !take->is_running && core->now_ms >= take->due_ms) {
+    while (take->is_begun && !take->is_done && !take->is_running &&
+           core->now_ms >= pacer_due_ms(&take->pacer)) {
         struct ring_range range = range_now(core);
         const struct givers givers = givers_of(core, range.replicas);
         if (!givers_lacks(core, range.replicas) ||
@@ -335,7 +336,7 @@ void logs_take_tick(struct core *core)
         take->position = (uint8_t)(giver < 0 ? 0 : giver);
         take->failed = giver < 0 ? 0 : take->failed;
         if (giver < 0 || !seen_allocate(core) || !page_ask(core, range.replicas)) {
-            take->due_ms = core->now_ms + PAUSE_LOGS_MS;
+            take->pacer = pacer_at(core->now_ms + PAUSE_LOGS_MS);
         }
     }
     if (take->is_done) {
@@ -346,5 +347,6 @@ void logs_take_tick(struct core *core)
 uint64_t logs_take_next_due_ms(const struct core *core)
 {
     const struct logs_take *take = &core->logs_take;
-    return take->is_begun && !take->is_done && !take->is_running ? take->due_ms : UINT64_MAX;
+    return take->is_begun && !take->is_done && !take->is_running ? pacer_due_ms(&take->pacer)
+                                                                 : UINT64_MAX;
 }

@@ -19,6 +19,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/pacer.h"
 #include "node/store/row/key.h"
 
 /* Events that are remembered, to know them when they come again. A user who has more may be told of
@@ -32,7 +33,7 @@ struct logs_take {
     bool is_done;
     bool is_running; /* a page is under way */
     uint32_t round;  /* so often it was begun */
-    uint64_t due_ms;
+    struct pacer pacer;
     uint64_t token;  /* the first of those whose logs are taken: a range, or a part of one … */
     uint64_t last;   /* … and the last */
     uint16_t given;  /* bitmaps over the positions of their replicas: these have given theirs … */

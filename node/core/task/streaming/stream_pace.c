@@ -28,7 +28,7 @@
 
 static void distances_forget(struct stream_pace *pace, uint64_t now_ms)
 {
-    memset(pace->shortest_ms, 0xff, sizeof pace->shortest_ms);
+    memset(pace->bases, 0, sizeof pace->bases);
     pace->calm_ms = now_ms;
 }
 
@@ -79,38 +79,20 @@ uint64_t stream_pace_bytes_per_s(const struct core *core)
     return MAX(rate, MIN(lowest, highest));
 }
 
-uint64_t stream_pace_due_ms(const struct stream_pace *pace)
-{
-    return (pace->due_us + 999) / 1000;
-}
-
-static uint64_t cost_us(const struct core *core, uint32_t bytes)
-{
-    return bytes * UINT64_C(1000000) / stream_pace_bytes_per_s(core);
-}
-
 uint32_t stream_pace_request(struct stream_pace *pace, const struct core *core)
 {
-    const uint64_t earliest_us = (core->now_ms - MIN(core->now_ms, LATE_MAX_MS)) * 1000;
-    pace->due_us = MAX(pace->due_us, earliest_us) + cost_us(core, pace->chunk_bytes);
+    const uint64_t from_ms = core->now_ms - MIN(core->now_ms, LATE_MAX_MS);
+    pacer_charge(&pace->pacer, from_ms, pace->chunk_bytes, stream_pace_bytes_per_s(core));
     return pace->chunk_bytes;
 }
 
 void stream_pace_receive(struct stream_pace *pace, const struct core *core, uint32_t estimate_bytes,
                          uint32_t bytes)
 {
-    const uint64_t charged_us = cost_us(core, estimate_bytes);
-    pace->due_us += cost_us(core, bytes);
-    pace->due_us -= MIN(pace->due_us, charged_us);
+    const uint64_t rate = stream_pace_bytes_per_s(core);
+    pacer_charge(&pace->pacer, 0, bytes, rate);
+    pacer_refund(&pace->pacer, estimate_bytes, rate);
     pace->chunk_bytes = bytes;
-}
-
-uint32_t stream_pace_delay_ms(struct stream_pace *pace, uint16_t node, uint64_t response_ms)
-{
-    COLUMBA_ASSERT(node < NODES_MAX);
-    const uint32_t measured_ms = (uint32_t)MIN(response_ms, UINT32_MAX);
-    pace->shortest_ms[node] = MIN(pace->shortest_ms[node], measured_ms);
-    return measured_ms - pace->shortest_ms[node];
 }
 
 static void round_begin(struct stream_pace *pace, uint64_t window)

@@ -15,7 +15,9 @@
 #define COLUMBA_NODE_CORE_TASK_STREAM_PACE_H
 
 #include "base/limits.h"
+#include "base/pacer.h"
 #include "node/core/core.h"
+#include "node/core/machine/background.h"
 
 /* A chunk waits for two responses and a commit: so many keep a core busy meanwhile. */
 #define STREAM_WINDOW_MIN 6U
@@ -30,17 +32,15 @@ struct stream_pace {
     uint64_t received_bytes;
     uint32_t first_segment; /* the lowest and the highest in which a chunk has ended */
     uint32_t last_segment;
-    uint64_t due_us;
-    uint64_t calm_ms;                /* when the last calm round ended */
-    uint32_t shortest_ms[NODES_MAX]; /* by handle */
+    struct pacer pacer;
+    uint64_t calm_ms;                   /* when the last calm round ended */
+    struct base_delay bases[NODES_MAX]; /* by handle */
 };
 
 void stream_pace_init(struct stream_pace *pace, uint64_t now_ms);
 /* How many chunks of the window may wait for their source. */
 uint32_t stream_pace_requests_max(const struct stream_pace *pace);
 uint64_t stream_pace_bytes_per_s(const struct core *core);
-/* When the rate allows the next request. */
-uint64_t stream_pace_due_ms(const struct stream_pace *pace);
 
 /* Charges an estimate, so that a window's requests do not leave in one burst. Returns its bytes. */
 uint32_t stream_pace_request(struct stream_pace *pace, const struct core *core);
@@ -49,8 +49,6 @@ void stream_pace_receive(struct stream_pace *pace, const struct core *core, uint
                          uint32_t bytes);
 /* Counts a chunk that ends at this token towards the floor. */
 void stream_pace_advance(struct stream_pace *pace, uint64_t token, uint64_t bytes);
-/* Records a node's response time, and returns how much of it was spent in queues. */
-uint32_t stream_pace_delay_ms(struct stream_pace *pace, uint16_t node, uint64_t response_ms);
 void stream_pace_finish(struct stream_pace *pace, const struct core_config *config, uint64_t now_ms,
                         uint32_t delay_ms);
 void stream_pace_fail(struct stream_pace *pace);

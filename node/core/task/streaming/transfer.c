@@ -59,7 +59,8 @@ static void transfer_fail(struct core *core, struct op *op)
 static void delay_note(struct core *core, struct transfer *transfer, uint16_t node)
 {
     const uint32_t delay_ms =
-        stream_pace_delay_ms(&core->streaming.pace, node, core->now_ms - transfer->phase_ms);
+        queueing_delay_ms(&core->streaming.pace.bases[node], core->now_ms,
+                          (uint32_t)MIN(core->now_ms - transfer->phase_ms, UINT32_MAX));
     transfer->result.delay_ms = MAX(transfer->result.delay_ms, delay_ms);
 }
 

@@ -33,7 +33,7 @@ struct transferred {
     const struct replica_set *replicas;
     uint16_t givers;   /* bitmap over their positions */
     bool has_failed;   /* somebody refused, was silent, or said what cannot be */
-    uint32_t delay_ms; /* the longest of its responses, from stream_pace_delay_ms */
+    uint32_t delay_ms; /* the longest of its responses, from queueing_delay_ms */
     uint32_t rows;     /* of the chunk … */
     uint32_t had;      /* … of them, those that were here already */
 };

@@ -205,12 +205,12 @@ static void a_replica_without_fingerprints_soon_costs_no_second_round(void **sta
 {
     (void)state;
     version_cache_find(&core_of(0)->versions, &scene.conversation)->fingerprint = 0;
-    core_of(0)->fingerprints.scan_due_ms = UINT64_MAX;
+    core_of(0)->fingerprints.pacer = pacer_at(UINT64_MAX / 1000);
     for (unsigned i = 0; i < 100; i++) {
         assert_int_equal(page_read(), 1);
     }
     assert_in_range(core_of(0)->counters.fingerprint_retries, 1, 12);
-    core_of(0)->fingerprints.scan_due_ms = 0;
+    core_of(0)->fingerprints.pacer = pacer_at(0);
     for (unsigned i = 0; i < 100; i++) {
         page_read();
     }

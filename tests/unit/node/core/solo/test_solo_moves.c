@@ -2,6 +2,7 @@
  * A node whose ranges move or that is rebuilt: what it still does for those it had, whom it asks
  * for those it lacks, and at which pace.
  */
+#include "node/core/task/repair/before_22/orders.h"
 #include "solo.h"
 
 #include "node/core/state.h"

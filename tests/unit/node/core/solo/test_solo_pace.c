@@ -1,6 +1,8 @@
 /*
  * Work in the background: how long it waits, what it leaves to others, and where it goes on.
  */
+#include "node/core/task/repair/before_22/orders.h"
+#include "node/core/task/repair/before_22/rounds.h"
 #include "solo.h"
 
 #include "node/core/state.h"

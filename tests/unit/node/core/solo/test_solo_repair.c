@@ -2,6 +2,7 @@
  * Comparing with peers, and being rebuilt from them: when a node asks what, what it makes of
  * answers that are none, and what its task shows. The peers have one store between them.
  */
+#include "node/core/task/repair/before_22/orders.h"
 #include "solo.h"
 
 #include "node/core/machine/keyspace_tokens.h"

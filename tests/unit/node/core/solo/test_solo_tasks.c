@@ -2,6 +2,7 @@
  * What a node does by itself for long: it looks for garbage, clears what is not its own, gains
  * ranges, takes users' logs, and shows that as tasks. The peers have just the rows that it has.
  */
+#include "node/core/task/repair/before_22/orders.h"
 #include "solo.h"
 
 #include "node/core/replica/compare.h"

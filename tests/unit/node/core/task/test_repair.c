@@ -11,6 +11,7 @@
 
 #include "base/bytes.h"
 #include "node/core/state.h"
+#include "node/core/task/repair/before_22/rounds.h"
 #include "node/store/engine/engine.h"
 #include "node/store/row/key.h"
 #include "node/store/row/row.h"
@@ -103,13 +104,13 @@ static void who_is_down_when_its_rows_are_read_was_not_compared(void **state)
     bool was_down = false;
     repair_order(core, 0, 0, 0);
     for (unsigned i = 0; i < ROUNDS_MAX && !is_compared(); i++) {
-        if (core->repair.has_found && core->repair.node == OTHER && !was_down) {
+        if (core->repair.state == COMPARISON_FOUND && core->repair.node == OTHER && !was_down) {
             race_gossip(world, SELF, OTHER, false);
             was_down = true;
         }
         race_wait(world, was_down ? 100 : 1); /* it is tried again later */
         race_settle(world);
-        if (was_down && !core->repair.is_comparing && !is_compared() &&
+        if (was_down && !repair_is_comparing(&core->repair) && !is_compared() &&
             !cluster_is_alive(&core->cluster, OTHER)) {
             race_gossip(world, SELF, OTHER, true);
         }
@@ -161,7 +162,8 @@ static void a_question_that_is_lost_is_asked_again(void **state)
     for (unsigned i = 0; i < ROUNDS_MAX && !is_compared(); i++) {
         race_wait(world, was_lost ? 100 : 1);
         if (!was_lost && core->repair.node == OTHER && race_parcels(world) > 0) {
-            was_lost = core->repair.is_running && race_lose(world, race_parcels(world) - 1);
+            was_lost = core->repair.state == COMPARISON_ASKING &&
+                       race_lose(world, race_parcels(world) - 1);
         }
         race_settle(world);
     }

@@ -10,6 +10,8 @@
 
 #include <cmocka.h>
 
+#include "node/core/task/repair/before_22/orders.h"
+#include "node/core/task/repair/before_22/rounds.h"
 #include "node/core/task/repair/repair_map.h"
 #include "tests/unit/support/ring_cluster.h"
 
