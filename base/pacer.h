@@ -26,6 +26,12 @@ static inline uint64_t pacer_due_ms(const struct pacer *pacer)
     return pacer->due_us / 1000;
 }
 
+/* Also waits for the last fraction, for an owner that would rather do more work at a time. */
+static inline uint64_t pacer_paid_ms(const struct pacer *pacer)
+{
+    return (pacer->due_us + 999) / 1000;
+}
+
 static inline uint64_t pacer_cost_us(uint64_t bytes, uint64_t bytes_per_s)
 {
     COLUMBA_ASSERT(bytes_per_s > 0);
@@ -39,6 +45,12 @@ static inline void pacer_charge(struct pacer *pacer, uint64_t from_ms, uint64_t 
 {
     pacer->due_us = MAX(pacer->due_us, pacer_at(from_ms).due_us);
     pacer->due_us += pacer_cost_us(bytes, bytes_per_s);
+}
+
+/* For an owner that keeps its own due time. The last fraction of a millisecond is still owed. */
+static inline void pacer_move(struct pacer *pacer, uint64_t due_ms)
+{
+    pacer->due_us = pacer_at(due_ms).due_us + pacer->due_us % 1000;
 }
 
 /* Takes back an estimate. */

@@ -201,7 +201,7 @@ void hints_keep(struct core *core, uint16_t node, const struct message *message)
 void hints_due_set(struct core *core, uint16_t node, struct pacer due)
 {
     COLUMBA_ASSERT(node < core->hints.target_count);
-    const uint64_t due_ms = pacer_due_ms(&due);
+    const uint64_t due_ms = pacer_paid_ms(&due);
     core->hints.targets[node].pacer = due;
     core->hints.due_ms = due_ms < core->hints.due_ms ? due_ms : core->hints.due_ms;
 }

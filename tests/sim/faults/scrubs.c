@@ -1,3 +1,4 @@
+#include "node/core/retune.h"
 #include "tests/sim/faults/scrubs.h"
 
 #include <stdio.h>
@@ -132,8 +133,13 @@ static void passes_prolong(struct scrubs *scrubs, struct host *host)
 {
     struct core *core = host->core;
     const bool is_slow = !host->world->is_calm && !repair_is_awaited(core);
-    core->config.repair_bytes_per_s =
+    struct core_config config = core->config;
+    config.repair_bytes_per_s =
         is_slow ? SLOW_BYTES_PER_S : host->world->plan.core.repair_bytes_per_s;
+    if (config.repair_bytes_per_s != core->config.repair_bytes_per_s) {
+        const bool is_retuned = core_retune(core, &config);
+        COLUMBA_ASSERT(is_retuned);
+    }
     if (is_slow && host->state == HOST_UP && random_chance(&scrubs->random, ORDER_PERMILLE) &&
         task_running(&core->tasks, TASK_REPAIR) == NULL) {
         trace_note(&host->world->trace, "host %u: an operator begins a repair", host->index);

@@ -16,9 +16,11 @@ static void fractions_of_a_millisecond_add_up(void **state)
     for (unsigned i = 0; i < 3; i++) {
         pacer_charge(&pacer, 50, 300, BYTES_PER_S);
         assert_int_equal(pacer_due_ms(&pacer), 50);
+        assert_int_equal(pacer_paid_ms(&pacer), 51);
     }
-    pacer_charge(&pacer, 50, 300, BYTES_PER_S);
-    assert_int_equal(pacer_due_ms(&pacer), 51);
+    pacer_move(&pacer, 20);
+    pacer_charge(&pacer, 20, 300, BYTES_PER_S);
+    assert_int_equal(pacer_due_ms(&pacer), 21);
 }
 
 static void idle_time_is_no_credit_and_a_debt_stays(void **state)

@@ -78,6 +78,7 @@ static void sweep_pace(const struct core *core, struct erase_sweep *sweep)
 {
     const uint64_t rate = background_rate(core, BACKGROUND_ERASURE, sweep->bytes_per_s);
     if (rate > 0) {
+        pacer_move(&sweep->pacer, sweep->due_ms);
         pacer_charge(&sweep->pacer, sweep->due_ms, sweep->unpaced_bytes, rate);
         sweep->due_ms = pacer_due_ms(&sweep->pacer);
     }

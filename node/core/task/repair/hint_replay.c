@@ -348,7 +348,7 @@ static bool may_send(const struct core *core, const struct replay *replay)
     const struct hint_target *target = &core->hints.targets[replay->node];
     uint32_t window = HINT_WINDOW >> (target->failures < 6 ? target->failures : 6);
     return !replay->has_failed && replay->under_way < window &&
-           pacer_due_ms(&target->pacer) <= core->now_ms + HINT_BURST_MS;
+           pacer_paid_ms(&target->pacer) <= core->now_ms + HINT_BURST_MS;
 }
 
 static void pace(const struct core *core, struct hint_target *target, uint32_t bytes)
@@ -378,7 +378,7 @@ static void replay_go_on(struct core *core, struct op *op)
     }
     if (replay->under_way == 0 && (is_over || replay->has_failed)) {
         replay_end(core, op);
-    } else if (pacer_due_ms(&target->pacer) > core->now_ms) {
+    } else if (pacer_paid_ms(&target->pacer) > core->now_ms) {
         hints_due_set(core, replay->node, target->pacer);
     }
 }
@@ -460,7 +460,7 @@ static void target_look(struct core *core, uint16_t node)
     const struct hint_target *target = &core->hints.targets[node];
     struct op *op = target->replay == 0 ? NULL : op_find(core, target->replay);
     COLUMBA_ASSERT((op == NULL) == (target->replay == 0));
-    if (pacer_due_ms(&target->pacer) > core->now_ms) {
+    if (pacer_paid_ms(&target->pacer) > core->now_ms) {
         hints_due_set(core, node, target->pacer);
     } else if (op != NULL && ((const struct replay *)op->request)->is_read) {
         replay_go_on(core, op);

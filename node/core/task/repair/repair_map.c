@@ -35,11 +35,6 @@ void repair_peer_add(const struct repair_peer *peer, const struct changes *piece
     }
 }
 
-bool repair_peer_is_due(const struct repair_peer *peer, uint32_t piece)
-{
-    return changes_has(&peer->changed, piece) || changes_has(&peer->ordered, piece);
-}
-
 /* ---- who shares what ---- */
 
 /* Tokens first to last, without wrapping. */

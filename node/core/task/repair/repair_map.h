@@ -70,7 +70,11 @@ uint32_t repair_peer_count(const struct repair_peer *peer, const struct changes 
 /* Adds those of the pieces that both nodes hold. NULL: all pieces. */
 void repair_peer_add(const struct repair_peer *peer, const struct changes *pieces,
                      struct changes *added);
-bool repair_peer_is_due(const struct repair_peer *peer, uint32_t piece);
+
+static inline bool repair_peer_is_due(const struct repair_peer *peer, uint32_t piece)
+{
+    return changes_has(&peer->changed, piece) || changes_has(&peer->ordered, piece);
+}
 
 /* For every node that holds some of them. NULL: all pieces. */
 void repair_map_change(struct repair_map *map, const struct changes *pieces, uint64_t unix_ms);

@@ -253,9 +253,7 @@ static void pause_take(struct core *core, uint64_t bytes)
     uint64_t rate = comparison_rate(core);
     const bool is_due = repair->due_ms == UINT64_MAX || repair->due_ms < core->now_ms;
     const uint64_t from_ms = is_due ? core->now_ms : repair->due_ms;
-    if (from_ms < pacer_due_ms(&repair->pacer)) { /* an order has cut the last pause short */
-        repair->pacer = pacer_at(from_ms);
-    }
+    pacer_move(&repair->pacer, from_ms);
     pacer_charge(&repair->pacer, from_ms, bytes, MAX(rate, 1));
     repair->due_ms = pacer_due_ms(&repair->pacer);
 }

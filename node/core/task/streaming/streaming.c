@@ -375,7 +375,7 @@ static bool may_ask(const struct core *core)
 /* Not before comparisons may begin: by then the others have been heard. */
 static uint64_t ask_due_ms(const struct core *core)
 {
-    const uint64_t paced_ms = pacer_due_ms(&core->streaming.pace.pacer);
+    const uint64_t paced_ms = pacer_paid_ms(&core->streaming.pace.pacer);
     return MAX(paced_ms, MAX(core->streaming.retry_ms, core->repair.from_ms));
 }
 
