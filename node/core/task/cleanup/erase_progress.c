@@ -88,8 +88,9 @@ static enum columba_error rows_load(struct core *core, struct engine *engine, st
     if (!batch->notes.is_on) {
         return COLUMBA_OK;
     }
-    if (row_get(engine, SUBJECTS_NAME, arena, &row) != COLUMBA_OK) {
-        return ERR_CORRUPT;
+    const enum columba_error subjects_error = row_get(engine, SUBJECTS_NAME, arena, &row);
+    if (subjects_error != COLUMBA_OK) {
+        return subjects_error == ERR_NOT_FOUND ? ERR_CORRUPT : subjects_error;
     }
     return subjects_decode(core, batch, row);
 }
@@ -121,7 +122,7 @@ enum columba_error erase_progress_load(struct core *core, struct engine *engine)
     }
     COLUMBA_ASSERT(core->erase.batch->subjects == NULL);
     memset(core->erase.batch, 0, sizeof(*core->erase.batch));
-    return rows_discard(engine);
+    return error == ERR_IO ? error : rows_discard(engine);
 }
 
 static bool progress_put(struct core *core, const struct erase_batch *batch)
