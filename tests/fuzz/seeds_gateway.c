@@ -18,6 +18,9 @@ static const char *sample_of(const ProtobufCFieldDescriptor *field)
         if (field->descriptor == &columba__v1__attribute__descriptor) {
             return "[{\"name\":\"a\",\"value\":\"b\"},{}]";
         }
+        if (field->descriptor == &columba__v1__row_change__descriptor) {
+            return "[{\"row\":\"a\",\"columns\":[{\"name\":\"a\",\"text\":\"b\"}]},{}]";
+        }
         return field->label == PROTOBUF_C_LABEL_REPEATED
                    ? "[{\"name\":\"a\",\"data\":\"AP8=\"},{}]"
                    : "{\"has\":[{\"text\":\"b\",\"rule\":3}]}";

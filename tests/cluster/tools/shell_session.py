@@ -156,6 +156,11 @@ class Terminal(unittest.TestCase):
     def test_ctrl_c_ends_a_command_that_has_no_handler(self):
         self.press("send --from ann --to garden -\r")
         self.expect("\n")
+        # Until the editor has given the terminal back, Ctrl-D is an ordinary byte.
+        deadline = time.monotonic() + PATIENCE_S
+        while not termios.tcgetattr(self.terminal)[3] & termios.ICANON:
+            self.assertLess(time.monotonic(), deadline)
+            time.sleep(0.01)
         self.press("typed\r" + CTRL_D)
         self.expect(PROMPT)
         self.press("ping --count 1000000 --contact 127.0.0.2:" + os.environ["COLUMBA_CLUSTER_PORT"]
