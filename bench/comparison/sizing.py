@@ -4,7 +4,7 @@ import math
 import statistics
 from typing import NamedTuple
 
-from . import upkeep_model, upkeep_results
+from . import frame_model, upkeep_model, upkeep_results
 from .cluster import BODY_BYTES, NODES
 from .command import ROOT, Failure
 from .markdown import duration, figure, metric, table, with_parts
@@ -21,6 +21,11 @@ RING_NODES_MAX = 1024
 LEVEL0_BYTES = 4 * 2**30
 # An assumption: compaction writes 80 MB per CPU second.
 REWRITE_CPU_US_PER_BYTE = 0.0125
+# A socket write and its reception, as profiled on 24 nodes.
+SOCKET_WRITE_CPU_US = 12
+# Of the requests of the scenario `chat`.
+CHAT_SENDS = 0.4
+CHAT_PAGES = 0.25
 
 
 class Costs(NamedTuple):
@@ -34,6 +39,8 @@ class Costs(NamedTuple):
     page_network_bytes: float
     uncached_page_cpu_us: float
     measured_store_bytes: float = 0  # of the node in `steady`; its rewrites are in the costs
+    other_cpu_us: float = 0  # for each send: inbox loads, read positions, groups and delivery
+    socket_write_cpu_us: float = 0
 
 
 class Demand(NamedTuple):
@@ -61,12 +68,14 @@ class Size(NamedTuple):
     device_bytes_per_s: float
     network_bytes_per_s: float
     rewrites: int
+    frames: float  # of a send
 
 
 def costs_of(turns: list[Turn]) -> Costs:
     """The medians of the first contender."""
     used = of_scenario(turns, "cached", "wide", "steady")
-    name, own = next(iter(by_contender(used or turns).items()))
+    name = next(iter(by_contender(used or turns)))
+    own = by_contender(turns)[name]
 
     def median(phase: str, field: str, scenario: str = "cached") -> float:
         phases = (turn.phases.get(phase, {}) for turn in of_scenario(own, scenario))
@@ -88,16 +97,21 @@ def costs_of(turns: list[Turn]) -> Costs:
         send_network_bytes=median("sustained", "network_bytes_per_op", sends),
         page_network_bytes=median("fresh_pages", "network_bytes_per_op"),
         uncached_page_cpu_us=median("pages_uncached", "node_cpu_us_per_op"),
+        socket_write_cpu_us=SOCKET_WRITE_CPU_US,
     )
-    if not of_scenario(own, "steady"):
-        return costs
-    # One node lacks the traffic between replicas, and a short run the compaction.
-    cpu_us = NODES * median("finished", "node_cpu_us_per_op", "steady")
-    return costs._replace(
-        send_cpu_us=max(costs.send_cpu_us, cpu_us),
-        device_bytes=NODES * median("finished", "device_bytes_per_op", "steady"),
-        measured_store_bytes=median("finished", "stored_bytes", "steady"),
-    )
+    if of_scenario(own, "steady"):
+        # One node lacks the traffic between replicas, and a short run the compaction.
+        cpu_us = NODES * median("finished", "node_cpu_us_per_op", "steady")
+        costs = costs._replace(
+            send_cpu_us=max(costs.send_cpu_us, cpu_us),
+            device_bytes=NODES * median("finished", "device_bytes_per_op", "steady"),
+            measured_store_bytes=median("finished", "stored_bytes", "steady"),
+        )
+    if of_scenario(own, "chat"):
+        pages_us = CHAT_PAGES * (costs.page_cpu_us + costs.uncached_page_cpu_us) / 2
+        rest_us = median("sustained", "node_cpu_us_per_op", "chat") - pages_us
+        costs = costs._replace(other_cpu_us=max(0, rest_us / CHAT_SENDS - costs.send_cpu_us))
+    return costs
 
 
 def size_for(demand: Demand, costs: Costs, node_bytes_max: float = math.inf) -> Size:
@@ -119,11 +133,19 @@ def size_for(demand: Demand, costs: Costs, node_bytes_max: float = math.inf) -> 
     cores = (
         send_units * costs.send_cpu_us + page_units * page_us + rewritten * REWRITE_CPU_US_PER_BYTE
     ) / 1e6
-    for_cpu = math.ceil(cores / CPU_USE / min(demand.node_cores, USABLE_CORES_MAX))
+    cores += sends * costs.other_cpu_us / 1e6
+    # More nodes write to more sockets, which may take more nodes again.
+    ring, for_cpu, socket_cores = 0, 0, 0.0
+    while ring < (wanted := min(max(for_cpu, for_data), RING_NODES_MAX)):
+        ring = wanted
+        writes = frame_model.socket_writes_per_send(ring, demand.replication, sends)
+        socket_cores = sends * writes * costs.socket_write_cpu_us / 1e6
+        usable = min(demand.node_cores, USABLE_CORES_MAX)
+        for_cpu = math.ceil((cores + socket_cores) / CPU_USE / usable)
     return Size(
         sends,
         pages,
-        cores,
+        cores + socket_cores,
         stored,
         for_cpu,
         for_disk,
@@ -131,6 +153,7 @@ def size_for(demand: Demand, costs: Costs, node_bytes_max: float = math.inf) -> 
         send_units * costs.device_bytes + rewritten,
         send_units * costs.send_network_bytes + page_units * costs.page_network_bytes,
         rewrites,
+        frame_model.frames_per_send(ring, demand.replication),
     )
 
 
@@ -161,6 +184,7 @@ def estimate(demand: Demand, costs: Costs, upkeep: list[Result]) -> str:
             f"{figure(size.sends_per_s)} sends/s and {figure(size.pages_per_s)} pages/s",
         ],
         ["Rewrites of a message beyond the measured ones", f"{size.rewrites}"],
+        ["Frames for a send", figure(size.frames)],
         ["Busy cores at the peak", figure(size.busy_cores)],
         ["Stored data", shared(size.stored_bytes, "B")],
         *([measured] if costs.measured_store_bytes else []),
@@ -193,12 +217,13 @@ def estimate(demand: Demand, costs: Costs, upkeep: list[Result]) -> str:
 
 def large_plan(costs: Costs, upkeep: list[Result]) -> str:
     demand = Demand(100e9)
-    node_bytes_max, _ = rates_for(demand, upkeep).largest_node(demand.recovery_hours * 3600)
+    node_bytes_max, limit = rates_for(demand, upkeep).largest_node(demand.recovery_hours * 3600)
     size = size_for(demand, costs, node_bytes_max)
     return (
         f"For 100 billion messages a day, kept for {demand.retention_days:g} days, "
         f"`cluster-scripts/sizing 100e9` calculates {metric(size.stored_bytes, 'B')} "
-        f"on {size.nodes:,} nodes."
+        f"on {size.nodes:,} nodes. CPU needs {size.nodes_for_cpu:,} of them. "
+        f"Upkeep needs {math.ceil(size.stored_bytes / node_bytes_max):,}, limited by {limit}."
     )
 
 

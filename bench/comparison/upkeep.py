@@ -14,9 +14,11 @@ from . import stores
 from .cluster import NODES
 from .columba import UNTHROTTLED_RATE
 from .command import Failure, say
-from .upkeep_store import CONVERSATIONS, Run, Store, Usage, kernel_counts, started
+from .upkeep_store import CONVERSATIONS, Run, Store, Usage, kernel_counts, started, usage_between
 
 SENDS = 50
+SENDS_PER_S = 200
+RECENT_SENDS = 20_000  # more than a node remembers for a crash
 KEPT_BACKUPS = 48
 MEMORY_LIMIT = "2GiB"
 LEAST_MEMORY_LIMIT = "256MiB"
@@ -65,6 +67,17 @@ def restart(store: Store) -> None:
         stop_and_start(store)
 
 
+def crash(store: Store) -> None:
+    """A crash costs the conversations of the last writes, which here are not the imported ones."""
+    recent = ("--prefix", "recent", "--conversations", 1000, "--requests", RECENT_SENDS)
+    with store.settings(repair_rate=UNTHROTTLED_RATE):
+        store.nodes.bench("send", *recent, "--body", 16, "--warmup", 0)
+        store.settle()
+        with store.measure("crash", RECENT_SENDS):
+            store.nodes.control("kill", 1)
+            store.nodes.control("start", 1)
+
+
 def repair(store: Store) -> None:
     with store.measure("repair"):
         store.ctl("repair", "--node", "node1")
@@ -92,7 +105,8 @@ def restore(store: Store, task: str) -> None:
         if status != 0:
             raise Failure(f"the restore failed: {(folder / 'log').read_text()[-2000:]}")
     read, written = (after[key] - before[key] for key in ("rchar", "wchar"))
-    usage = Usage(read, written, 0, resources.ru_maxrss * 1024)
+    cpu_s = round(resources.ru_utime + resources.ru_stime, 3)  # counted as if on one thread
+    usage = Usage(read, written, 0, resources.ru_maxrss * 1024, cpu_s, 0)
     store.record(task, 0, store.stored_bytes(), seconds, usage)
 
 
@@ -137,12 +151,33 @@ def erasure(store: Store) -> None:
         erase_in_background(store, others)
 
 
+def rebuild_first_node(store: Store) -> None:
+    store.nodes.control("stop", 1)
+    store.nodes.control("rebuild", 1)
+    store.wait_for("the rebuild", lambda: not store.nodes.total("node_rebuilding"))
+    store.ctl("flush", "--node", "node1")
+
+
 def rebuild(store: Store) -> None:
     with store.measure("rebuild"):
-        store.nodes.control("stop", 1)
-        store.nodes.control("rebuild", 1)
-        store.wait_for("the rebuild", lambda: not store.nodes.total("node_rebuilding"))
-        store.ctl("flush", "--node", "node1")
+        rebuild_first_node(store)
+
+
+def busy_rebuild(store: Store) -> None:
+    """Small memtables give a small store as many levels as a large one has."""
+    config = store.config.read_text()
+    store.config.write_text(config + "memtable_size: 4MiB\n")
+    store.nodes.conversations = CONVERSATIONS
+    flags = ("--rate", SENDS_PER_S, "--body", store.run.body_bytes)
+    stored, before, began_s = store.stored_bytes(), store.samples(), time.monotonic()
+    with store.nodes.under_load(lambda _: None, "send", store.run.patience_s, *flags, warmup_s=0):
+        rebuild_first_node(store)
+    seconds = time.monotonic() - began_s
+    store.settle()
+    usage = usage_between(before[:1], store.samples()[:1])
+    store.record("busy_rebuild", SENDS_PER_S, stored, seconds, usage)
+    store.config.write_text(config)
+    stop_and_start(store)
 
 
 def cleanup(store: Store) -> None:
@@ -191,7 +226,10 @@ def manifests(run: Run, scale: int) -> None:
 # They run in this order on one cluster, because the later ones change its tables.
 SHARED: dict[str, Callable[[Store], None]] = {
     each.__name__: each
-    for each in (scrub, writes, restart, repair, backup, erasure, rebuild, cleanup)
+    for each in (
+        *(scrub, writes, restart, crash, repair, backup),
+        *(erasure, rebuild, busy_rebuild, cleanup),
+    )
 }
 SEPARATE = {"share": share, "manifests": manifests}
 SCENARIOS = [*SHARED, *SEPARATE]

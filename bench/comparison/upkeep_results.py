@@ -14,12 +14,14 @@ TITLES = {
     "scrub": "One scrub",
     "writes": "{amount:,} sends, and their repair",
     "restart": "A clean restart, and its repair",
+    "crash": "A crash after {amount:,} sends, and its repair",
     "repair": "`columbactl repair` of one node",
     "backup": "The first backup",
     "backup_again": "A backup after {amount:,} sends",
     "verify": "`columbactl backup verify`",
     "restore": "Restoring one node",
     "rebuild": "Rebuilding one node",
+    "busy_rebuild": "Rebuilding under {amount:,} sends a second: that node alone",
     "erasure": "Erasing one user",
     "erasures": "Erasing {amount:,} users",
     "cleanup": "Going from three replicas to two, with cleanup",
@@ -52,7 +54,9 @@ class Result(NamedTuple):
     read_bytes: float  # from files, by all nodes, like the next two
     written_bytes: float
     frames: float
-    peak_bytes: float  # of the node that needed most
+    peak_bytes: float  # of the node that needed most, like the next two
+    core_cpu_s: float = 0  # of the thread that runs the requests
+    other_cpu_s: float = 0  # of all other threads
 
 
 def is_valid(result: Result) -> bool:
@@ -95,6 +99,7 @@ def ratios(results: list[Result]) -> list[list[str]]:
     for task, text in (
         ("writes", "Reads after the same sends, with ten times the history"),
         ("restart", "Reads after a clean restart, with ten times the history"),
+        ("crash", "Reads after a crash, with ten times the history"),
         ("share", "Reads to restore the same share, with ten times the nodes"),
     ):
         if (small := found.get((task, 1))) and (large := found.get((task, 10))):
@@ -104,6 +109,9 @@ def ratios(results: list[Result]) -> list[list[str]]:
         if result.task == "scrub":
             stored = result.nodes * result.stored_bytes
             add(f"Reads of a scrub against the stored data, {size}", result.read_bytes, stored)
+        if result.task == "busy_rebuild":
+            text = f"Writes of a rebuild under sends against the stored data, {size}"
+            add(text, result.written_bytes, result.stored_bytes)
         if result.task == "erasures" and (one := found.get(("erasure", result.scale))):
             add(
                 f"Reads and writes of {result.amount:,} erasures against one, {size}",
@@ -124,10 +132,12 @@ def section(results: list[Result]) -> str:
             figure(result.frames),
             f"{figure(result.peak_bytes / 2**20)} MiB",
             duration(result.seconds),
+            f"{figure(result.core_cpu_s)} + {figure(result.other_cpu_s)} s",
         ]
         for result in results
     ]
     head = ["Task", "Nodes and data", "Read", "Written", "Frames", "Peak memory", "Time"]
+    head.append("CPU of the core's thread + others")
     parts = [f"With bodies of {results[0].body_bytes:,} bytes:", table(head, rows)]
     if compared := ratios(results):
         parts.append(table(["Comparison", "Ratio"], compared))
@@ -154,8 +164,9 @@ def summary(results: list[Result]) -> str:
         if not result:
             return "–"
         stored_gb = result.stored_bytes / 1e9
+        cpu_s = max(result.core_cpu_s, result.other_cpu_s)
         return (
-            f"{duration(result.seconds / stored_gb)}; "
+            f"{duration((cpu_s or result.seconds) / stored_gb)}{' of CPU' if cpu_s else ''}; "
             f"reads {metric(result.read_bytes / stored_gb, 'B')}, "
             f"writes {metric(result.written_bytes / stored_gb, 'B')}"
         )

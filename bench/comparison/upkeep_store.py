@@ -4,6 +4,7 @@ import contextlib
 import dataclasses
 import json
 import math
+import os
 import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
@@ -22,6 +23,7 @@ ROW_OVERHEAD_BYTES = 20  # about, in a compacted table
 SETTINGS = "block_cache_size: 8MiB\nrepair_pause: 500ms\n"
 QUIET_S = 1.5  # longer than repair_pause
 IDLE_BYTES = 2**16  # the audit log, and the like
+TICKS_PER_S = os.sysconf("SC_CLK_TCK")
 
 
 @dataclasses.dataclass(frozen=True)
@@ -40,6 +42,8 @@ class Usage(NamedTuple):
     written_bytes: float
     frames: float
     peak_bytes: float
+    core_cpu_s: float
+    other_cpu_s: float
 
 
 class Sample(NamedTuple):
@@ -63,18 +67,29 @@ class Sample(NamedTuple):
             max(0, kernel("wchar") - own("bytes_sent")),
             own("frames_received"),
             self.kernel["VmHWM"] * 1024,
+            kernel("core_ticks") / TICKS_PER_S,
+            max(0, kernel("ticks") - kernel("core_ticks")) / TICKS_PER_S,
         )
+
+
+def cpu_ticks(stat: str) -> int:
+    """User and system time, which are fields 14 and 15 in proc(5)."""
+    return sum(map(int, Path(stat).read_text().rpartition(")")[2].split()[11:13]))
 
 
 def kernel_counts(pid: int) -> dict[str, int]:
     text = Path(f"/proc/{pid}/io").read_text() + Path(f"/proc/{pid}/status").read_text()
     lines = (line.replace(":", " ").split() for line in text.splitlines())
-    return {words[0]: int(words[1]) for words in lines if words[0] in ("rchar", "wchar", "VmHWM")}
+    counts = {each[0]: int(each[1]) for each in lines if each[0] in ("rchar", "wchar", "VmHWM")}
+    # The core runs on the main thread.
+    counts["core_ticks"] = cpu_ticks(f"/proc/{pid}/task/{pid}/stat")
+    counts["ticks"] = cpu_ticks(f"/proc/{pid}/stat")
+    return counts
 
 
 def usage_between(before: list[Sample], after: list[Sample]) -> Usage:
-    read, written, frames, peaks = zip(*map(Sample.since, after, before), strict=True)
-    return Usage(sum(read), sum(written), sum(frames), max(peaks))
+    read, written, frames, *of_busiest = zip(*map(Sample.since, after, before), strict=True)
+    return Usage(sum(read), sum(written), sum(frames), *map(max, of_busiest))
 
 
 class Store:
