@@ -307,44 +307,43 @@ void core_turn_end(struct core *core)
     step_end(core);
 }
 
-static bool effect_next(struct core *core, struct effect *out_effect)
+static bool takes_erase_notes(const struct core *core)
 {
-    if (!ingest_is_open(&core->ingest)) {
-        return effects_next(&core->effects, out_effect);
+    return core->erase.batch != NULL && core->erase.batch->notes.is_on;
+}
+
+/* Not in batch_write, because a step can still take its writes back. Not inlined, because most
+ * effects are no writes, and would pay for its registers. */
+static __attribute__((noinline)) void write_observe(struct core *core, const struct effect *effect)
+{
+    const struct slice key = effect->write.key;
+    history_cache_write(&core->history_cache, key, effect->write.value, core->batch.open);
+    if (row_key_table(key) == TABLE_INBOX) {
+        inbox_indexes_write(core->inbox_indexes, key, core->batch.open);
     }
-    while (effects_next(&core->effects, out_effect)) {
-        if (!ingest_take(core, out_effect)) {
-            return true;
-        }
+    if (core->fingerprints.has_key) {
+        fingerprints_write(core, key, effect->write.value);
     }
-    return ingest_next(core, out_effect);
+    if (takes_erase_notes(core) && effect->type == EFFECT_MERGE) {
+        struct erase_batch *erasure = core->erase.batch;
+        erase_notes_test(&erasure->notes, &erasure->pass, key, effect->write.value);
+    }
 }
 
 bool core_effect_next(struct core *core, struct effect *out_effect)
 {
-    struct erase_batch *erasure = core->erase.batch;
-    const bool takes_notes = erasure != NULL && erasure->notes.is_on;
-    if (takes_notes && erase_notes_effect(&erasure->notes, out_effect)) {
+    if (takes_erase_notes(core) && erase_notes_effect(&core->erase.batch->notes, out_effect)) {
         return true;
     }
-    if (!effect_next(core, out_effect)) {
+    const bool has_effect = ingest_is_open(&core->ingest)
+                                ? ingest_effect_next(core, out_effect)
+                                : effects_next(&core->effects, out_effect);
+    if (!has_effect) {
         return false;
     }
-    /* Not in batch_write, because a step can still take its writes back. */
     if (out_effect->type == EFFECT_MERGE || out_effect->type == EFFECT_DROP ||
         out_effect->type == EFFECT_INGEST) {
-        history_cache_write(&core->history_cache, out_effect->write.key, out_effect->write.value,
-                            core->batch.open);
-        if (row_key_table(out_effect->write.key) == TABLE_INBOX) {
-            inbox_indexes_write(core->inbox_indexes, out_effect->write.key, core->batch.open);
-        }
-        if (core->fingerprints.has_key) {
-            fingerprints_write(core, out_effect->write.key, out_effect->write.value);
-        }
-        if (takes_notes && out_effect->type == EFFECT_MERGE) {
-            erase_notes_test(&erasure->notes, &erasure->pass, out_effect->write.key,
-                             out_effect->write.value);
-        }
+        write_observe(core, out_effect);
     }
     return true;
 }

@@ -4,11 +4,6 @@
 #include "base/limits.h"
 #include "node/store/row/key.h"
 
-struct effect_node {
-    struct effect effect;
-    struct effect_node *next;
-};
-
 void effects_init(struct effects *effects, struct memory *memory)
 {
     arena_init(&effects->arena, memory, EFFECTS_ARENA_MAX_BYTES);
@@ -30,20 +25,6 @@ void effects_recycle(struct effects *effects)
     if (effects->first == NULL) {
         arena_reset(&effects->arena);
     }
-}
-
-bool effects_next(struct effects *effects, struct effect *out_effect)
-{
-    struct effect_node *node = effects->first;
-    if (node == NULL) {
-        return false;
-    }
-    *out_effect = node->effect;
-    effects->first = node->next;
-    if (effects->first == NULL) {
-        effects->last_next = &effects->first;
-    }
-    return true;
 }
 
 void *effects_allocate(struct effects *effects, size_t size)

@@ -10,8 +10,12 @@
 /* One step may gather a full page for each of several peers and its own batch. */
 #define EFFECTS_ARENA_MAX_BYTES (32u * MIB)
 
-struct effect_node;
 struct row_key;
+
+struct effect_node {
+    struct effect effect;
+    struct effect_node *next;
+};
 
 struct effects {
     struct arena arena;
@@ -24,7 +28,20 @@ void effects_init(struct effects *effects, struct memory *memory);
 void effects_clear(struct effects *effects);
 /* Empties the arena if all effects were taken. */
 void effects_recycle(struct effects *effects);
-bool effects_next(struct effects *effects, struct effect *out_effect);
+
+static inline bool effects_next(struct effects *effects, struct effect *out_effect)
+{
+    struct effect_node *node = effects->first;
+    if (node == NULL) {
+        return false;
+    }
+    *out_effect = node->effect;
+    effects->first = node->next;
+    if (effects->first == NULL) {
+        effects->last_next = &effects->first;
+    }
+    return true;
+}
 
 /* Memory that lives as long as the effects of this step; NULL: none left. */
 void *effects_allocate(struct effects *effects, size_t size);

@@ -13,7 +13,7 @@ int last_writes_init(struct last_writes *writes, struct memory *memory, uint32_t
     while (stripes < MIN(conversations, STRIPES_MAX)) {
         stripes *= 2;
     }
-    writes->mask = stripes - 1;
+    *writes = (struct last_writes){.mask = stripes - 1};
     writes->batches = memory_allocate_zero(memory, stripes * sizeof *writes->batches);
     return writes->batches == NULL ? -1 : 0;
 }

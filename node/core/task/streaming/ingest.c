@@ -124,7 +124,8 @@ static bool sorted_insert(struct core *core, struct slice key, struct slice row)
     return true;
 }
 
-bool ingest_take(struct core *core, const struct effect *effect)
+/* False: the effect is to be carried out as it is. */
+static bool effect_hold(struct core *core, const struct effect *effect)
 {
     struct ingest *ingest = &core->ingest;
     COLUMBA_ASSERT(ingest_is_open(ingest));
@@ -167,7 +168,7 @@ static bool sorted_is_due(struct ingest *ingest)
     return ingest->is_last_table || slice_compare(first, key_slice(&ingest->appended)) < 0;
 }
 
-bool ingest_next(struct core *core, struct effect *out_effect)
+static bool held_next(struct core *core, struct effect *out_effect)
 {
     struct ingest *ingest = &core->ingest;
     COLUMBA_ASSERT(ingest_is_open(ingest));
@@ -195,6 +196,16 @@ bool ingest_next(struct core *core, struct effect *out_effect)
         COLUMBA_ASSERT(ingest->state == INGEST_OPEN || ingest->staged_bytes == 0);
     }
     return false;
+}
+
+bool ingest_effect_next(struct core *core, struct effect *out_effect)
+{
+    while (effects_next(&core->effects, out_effect)) {
+        if (!effect_hold(core, out_effect)) {
+            return true;
+        }
+    }
+    return held_next(core, out_effect);
 }
 
 void ingest_open(struct core *core, const struct key_bytes *front)

@@ -30,10 +30,10 @@ struct staged_row;
 
 enum ingest_state {
     INGEST_UNUSED,
+    INGEST_CLOSED,
     INGEST_OPEN,
     INGEST_ENDING_TABLE, /* these two last only while a step's effects are taken */
     INGEST_RELEASING,    /* the rows that have waited for that */
-    INGEST_CLOSED,
 };
 
 struct ingest {
@@ -54,7 +54,7 @@ struct ingest {
 
 static inline bool ingest_is_open(const struct ingest *ingest)
 {
-    return ingest->state != INGEST_UNUSED && ingest->state != INGEST_CLOSED;
+    return ingest->state >= INGEST_OPEN;
 }
 
 /* The store has all rows before `front`. */
@@ -68,9 +68,7 @@ void ingest_close(struct core *core);
 bool ingest_is_durable(const struct core *core);
 void ingest_clear(struct core *core);
 
-/* False: the effect is to be carried out as it is. */
-bool ingest_take(struct core *core, const struct effect *effect);
-/* The next write that was held back. */
-bool ingest_next(struct core *core, struct effect *out_effect);
+/* In place of effects_next: the effects that are not held back, and the writes that are due. */
+bool ingest_effect_next(struct core *core, struct effect *out_effect);
 
 #endif

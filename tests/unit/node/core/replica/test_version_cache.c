@@ -11,7 +11,7 @@
 
 static struct version_cache cache;
 static uint64_t batches[256];
-static struct last_writes writes = {batches, 255};
+static struct last_writes writes = {.batches = batches, .mask = 255};
 
 static int setup(void **state)
 {

@@ -537,6 +537,7 @@ void race_restart(struct race_world *world, uint16_t node, bool tells, int32_t a
     parcels_break(world, node, tells);
     core_destroy(player->core);
     player->engine->table->batch_clear(player->batch);
+    engine_memory_crash(player->engine, 0); /* every commit is synced, but not the open table */
     player->is_committing = false;
     player->ahead_ms = ahead_ms;
     player_start(world, node);

@@ -86,7 +86,8 @@ static const char *cluster_yaml(unsigned nodes, unsigned factor)
     return yaml;
 }
 
-/* The bytes that the restore of one node reads. */
+/* The bytes that the restore of one node reads from the backups. RocksDB also reads each ingested
+ * table twice, for its checksum. */
 static uint64_t restore_cost(unsigned nodes, unsigned factor)
 {
     const unsigned rows = SHARE_ROWS * nodes / factor;
@@ -101,7 +102,7 @@ static uint64_t restore_cost(unsigned nodes, unsigned factor)
     }
     const uint64_t before = reads_count("rchar");
     restore("n1", yaml);
-    const uint64_t bytes = reads_count("rchar") - before;
+    const uint64_t bytes = reads_count("rchar") - before - UINT64_C(2) * SHARE_ROWS * ROW_BYTES;
     assert_share(rows);
     restore("n2", cluster_yaml(nodes + 2, factor));
     assert_share(rows);
