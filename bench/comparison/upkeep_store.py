@@ -88,8 +88,8 @@ def kernel_counts(pid: int) -> dict[str, int]:
 
 
 def usage_between(before: list[Sample], after: list[Sample]) -> Usage:
-    read, written, frames, *of_busiest = zip(*map(Sample.since, after, before), strict=True)
-    return Usage(sum(read), sum(written), sum(frames), *map(max, of_busiest))
+    read, written, frames, peaks, core, other = zip(*map(Sample.since, after, before), strict=True)
+    return Usage(sum(read), sum(written), sum(frames), max(peaks), max(core), max(other))
 
 
 class Store:
