@@ -49,6 +49,7 @@
  *    "latencies":  {"send": latency, "read": latency, "write": latency, "commit": latency},
  *    "engine":     {"name": "rocksdb" | "memory", "bytes_on_disk": n, "bytes_in_memory": n,
  *                   "keys_estimate": n, "commits": n, "rows_written": n,
+ *                   "seeks": n, "blocks_read": n,
  *                   "compaction_pending_bytes": n, "block_cache_bytes": n,
  *                   "disk_free_bytes": n},   0: not known
  *    "open_files_max": n, "connections_max": n,

@@ -94,12 +94,13 @@ static json_t *engine_report(const struct node *node)
     struct engine_stats stats = {0};
     node->engine->table->stats(node->engine, &stats);
     return json_pack(
-        "{s:s, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I}", "name", engine_name(node), "bytes_on_disk",
-        (json_int_t)stats.bytes_on_disk, "bytes_in_memory", (json_int_t)stats.bytes_in_memory,
-        "keys_estimate", (json_int_t)stats.keys_estimate, "commits", (json_int_t)stats.commits,
-        "rows_written", (json_int_t)stats.rows_written, "compaction_pending_bytes",
-        (json_int_t)stats.compaction_pending_bytes, "block_cache_bytes",
-        (json_int_t)stats.block_cache_bytes, "disk_free_bytes", (json_int_t)stats.disk_free_bytes);
+        "{s:s, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I}", "name", engine_name(node),
+        "bytes_on_disk", (json_int_t)stats.bytes_on_disk, "bytes_in_memory",
+        (json_int_t)stats.bytes_in_memory, "keys_estimate", (json_int_t)stats.keys_estimate,
+        "commits", (json_int_t)stats.commits, "rows_written", (json_int_t)stats.rows_written,
+        "compaction_pending_bytes", (json_int_t)stats.compaction_pending_bytes, "block_cache_bytes",
+        (json_int_t)stats.block_cache_bytes, "disk_free_bytes", (json_int_t)stats.disk_free_bytes,
+        "seeks", (json_int_t)stats.seeks, "blocks_read", (json_int_t)stats.blocks_read);
 }
 
 static json_t *keyspace_bytes_report(const struct node *node)

@@ -61,6 +61,8 @@ struct engine_stats {
     uint64_t commits;
     uint64_t rows_written;
     uint64_t rows_flattened; /* written anew as one value (deep_rows.h) */
+    uint64_t seeks;          /* of scans and gets, also of those that miss under TIER_MEMORY */
+    uint64_t blocks_read;    /* from files, by the same */
     uint64_t compaction_pending_bytes;
     uint64_t block_cache_bytes;
     uint64_t disk_free_bytes; /* 0: not known, or no disk */

@@ -520,6 +520,8 @@ static void rocksdb_stats(struct engine *engine, struct engine_stats *out_stats)
         .commits = atomic_load(&rocksdb->commits),
         .rows_written = atomic_load(&rocksdb->rows_written),
         .rows_flattened = atomic_load(&rocksdb->rows_flattened),
+        .seeks = atomic_load(&rocksdb->reader.seeks),
+        .blocks_read = atomic_load(&rocksdb->reader.blocks_read),
         .compaction_pending_bytes = property(rocksdb, "rocksdb.estimate-pending-compaction-bytes"),
         .block_cache_bytes = rocksdb_cache_get_usage(rocksdb->setup.cache),
         .disk_free_bytes = disk_space_free(&rocksdb->room.disk),

@@ -92,6 +92,10 @@ static enum columba_error read_end(struct rocksdb_reader *reader, enum engine_sp
                                    enum columba_error error)
 {
     rocksdb_merge_watch(NULL);
+    const uint64_t blocks = rocksdb_blocks_read_take();
+    if (blocks > 0) {
+        atomic_fetch_add_explicit(&reader->blocks_read, blocks, memory_order_relaxed);
+    }
     if (!rocksdb_prefetch_end()) {
         return error;
     }
@@ -101,12 +105,18 @@ static enum columba_error read_end(struct rocksdb_reader *reader, enum engine_sp
     return ERR_OVERLOADED;
 }
 
+static void seek_count(struct rocksdb_reader *reader)
+{
+    atomic_fetch_add_explicit(&reader->seeks, 1, memory_order_relaxed);
+}
+
 /* NULL: it is not there, or there is an error. */
 static rocksdb_pinnableslice_t *key_pin(struct rocksdb_reader *reader, enum engine_space space,
                                         struct slice key, enum columba_error *out_error)
 {
     rocksdb_readoptions_t *options = read_options_create();
     char *errptr = NULL;
+    seek_count(reader);
     rocksdb_pinnableslice_t *pinned =
         rocksdb_get_pinned_cf(reader->database, options, reader->families[space],
                               (const char *)key.data, key.size, &errptr);
@@ -318,6 +328,7 @@ static char *range_scan(struct rocksdb_reader *reader, const struct engine_scan 
 {
     struct rocksdb_cursor cursor = cursor_take(reader, scan, readahead_bytes);
     rocksdb_iterator_t *iterator = cursor.iterator;
+    seek_count(reader);
     scan_walk(iterator, scan, visited);
     char *said = NULL;
     rocksdb_iter_get_error(iterator, &said);
@@ -329,6 +340,7 @@ static char *range_scan(struct rocksdb_reader *reader, const struct engine_scan 
         struct engine_scan rest = *scan;
         rest.begin = slice_of(memcpy(second, scan->begin.data, sizeof second), sizeof second);
         second[sizeof second - 1]++;
+        seek_count(reader);
         scan_walk(iterator, &rest, visited);
         rocksdb_iter_get_error(iterator, &said);
     }

@@ -1,6 +1,7 @@
 #include "node/store/rocksdb/hooks/rocksdb_prefetch.h"
 
 #include <mutex>
+#include <utility>
 #include <vector>
 
 namespace
@@ -11,6 +12,7 @@ using namespace rocksdb;
 enum class Mode { WAITING, COLLECTING, MISSED };
 
 thread_local Mode mode = Mode::WAITING;
+thread_local uint64_t blocks_read = 0;
 
 struct Block {
     std::weak_ptr<FSRandomAccessFile> file; /* a compaction may delete it meanwhile */
@@ -43,6 +45,7 @@ class Table final : public FSRandomAccessFileWrapper
                   char *scratch, IODebugContext *debug) const override
     {
         if (mode == Mode::WAITING) {
+            blocks_read++;
             return target()->Read(offset, size, options, result, scratch, debug);
         }
         Note(offset, size);
@@ -120,6 +123,11 @@ bool rocksdb_prefetch_end(void)
     const bool has_missed = rocksdb_prefetch_has_missed();
     mode = Mode::WAITING;
     return has_missed;
+}
+
+uint64_t rocksdb_blocks_read_take(void)
+{
+    return std::exchange(blocks_read, 0);
 }
 
 void rocksdb_prefetch_issue(void)

@@ -7,6 +7,7 @@
 #define COLUMBA_NODE_STORE_ROCKSDB_PREFETCH_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
 #ifdef __cplusplus
 #include <rocksdb/file_system.h>
@@ -22,6 +23,8 @@ void rocksdb_prefetch_collect(void);
 bool rocksdb_prefetch_has_missed(void);
 /* Returns the same. */
 bool rocksdb_prefetch_end(void);
+/* This thread's reads of table files since the last call. */
+uint64_t rocksdb_blocks_read_take(void);
 /* Starts reading what any thread has noted. Blocks while the disk's queue is full. */
 void rocksdb_prefetch_issue(void);
 

@@ -143,6 +143,8 @@ static void stats_told_apart(struct engine *engine, struct engine_stats *out_sta
                                        .commits = 5000000004,
                                        .rows_written = 5000000005,
                                        .rows_flattened = 6,
+                                       .seeks = 5000000009,
+                                       .blocks_read = 5000000010,
                                        .compaction_pending_bytes = 5000000007,
                                        .block_cache_bytes = 5000000008,
                                        .disk_free_bytes = UINT64_C(9000000000000)};
@@ -175,6 +177,7 @@ static void what_store_and_core_have_counted_is_told_under_its_name(void **state
                 " 'bytes_in_memory': 5000000002, 'keys_estimate': 5000000003,"
                 " 'commits': 5000000004, 'rows_written': 5000000005,"
                 " 'compaction_pending_bytes': 5000000007, 'block_cache_bytes': 5000000008,"
+                " 'seeks': 5000000009, 'blocks_read': 5000000010,"
                 " 'disk_free_bytes': 9000000000000}}");
     expect(0, "repair progress",
            text_of("{'left': %" PRIu64 ", 'held_up': %" PRIu64 ", 'differences': %" PRIu64
