@@ -37,11 +37,6 @@ void keeper_heard(struct keeper *keeper, uint64_t version)
     }
 }
 
-static bool bit_is_set(const uint8_t *bits, uint16_t index)
-{
-    return (bits[index / 8] >> (index % 8) & 1) != 0;
-}
-
 static bool is_part_of(const struct keeper *keeper, uint16_t index, const struct topology *newer)
 {
     return topology_node_by_host(newer, &keeper->topology->nodes[index].host_id) !=
@@ -61,7 +56,7 @@ static void turns_share(struct keeper *keeper, const struct topology *newer)
     for (uint16_t i = 0; i < topology->node_count; i++) {
         const uint16_t at = topology_node_by_host(newer, &topology->nodes[i].host_id);
         if (at != TOPOLOGY_NODE_NONE && !node_set_has(&before, i) && !node_set_has(&after, at)) {
-            keeper->has_no_turn[i / 8] |= (uint8_t)(1u << (i % 8));
+            node_set_add(&keeper->has_no_turn, i);
         }
     }
 }
@@ -77,12 +72,16 @@ void keeper_learn(struct keeper *keeper, const struct keeper_news *news,
     keeper->learned_ms = now_ms;
     /* Who is away now was so before anybody took it up, and who is not part of it waits for all the
      * others: nobody has to wait for them. */
-    memset(keeper->has_no_turn, 0, sizeof(keeper->has_no_turn));
-    memset(keeper->are_out, 0, sizeof(keeper->are_out));
+    keeper->has_no_turn = (struct node_set){{0}};
+    keeper->are_out = (struct node_set){{0}};
     for (uint16_t i = 0; i < keeper->topology->node_count; i++) {
         bool is_in = is_part_of(keeper, i, news->topology);
-        keeper->has_no_turn[i / 8] |= (uint8_t)(is_in && views[i].is_there ? 0u : 1u << (i % 8));
-        keeper->are_out[i / 8] |= (uint8_t)(is_in ? 0u : 1u << (i % 8));
+        if (!is_in || !views[i].is_there) {
+            node_set_add(&keeper->has_no_turn, i);
+        }
+        if (!is_in) {
+            node_set_add(&keeper->are_out, i);
+        }
     }
     turns_share(keeper, news->topology);
     keeper_heard(keeper, version);
@@ -134,7 +133,7 @@ static bool is_away_for(const struct keeper *keeper, uint16_t index, uint64_t no
 static bool is_needed(const struct keeper *keeper, const struct member_view *views)
 {
     for (uint16_t i = 0; i < keeper->topology->node_count; i++) {
-        if (!bit_is_set(keeper->are_out, i) && views[i].is_there) {
+        if (!node_set_has(&keeper->are_out, i) && views[i].is_there) {
             return true;
         }
     }
@@ -147,7 +146,8 @@ static bool is_turn(const struct keeper *keeper, struct member_view *views, uint
         return !is_needed(keeper, views);
     }
     for (uint16_t i = 0; i < keeper->topology->node_count; i++) {
-        if (bit_is_set(keeper->has_no_turn, i) || is_away_for(keeper, i, now_ms, KEEPER_GONE_MS)) {
+        if (node_set_has(&keeper->has_no_turn, i) ||
+            is_away_for(keeper, i, now_ms, KEEPER_GONE_MS)) {
             views[i] = (struct member_view){.is_there = true, .version = keeper->newer};
         } else if (keeper->is_first) {
             views[i].version = keeper->newer;

@@ -25,6 +25,7 @@
 #include <stdint.h>
 
 #include "node/core/core.h"
+#include "ring/node_set.h"
 #include "ring/ring_change.h"
 
 /* A node that is there, but does not take its turn, holds up the next one no longer than this. */
@@ -73,9 +74,9 @@ struct keeper {
     bool is_settling;
     uint64_t batch;
     uint16_t given_up; /* KEEPER_TAKE_BACK: position; TOPOLOGY_NODE_NONE: the whole change is */
-    uint8_t has_no_turn[NODES_MAX / 8]; /* by position: with `newer` */
-    uint8_t are_out[NODES_MAX / 8];     /* … and those that are not part of it */
-    uint64_t away_ms[NODES_MAX];        /* by position: cannot be reached since then; 0: it can */
+    struct node_set has_no_turn; /* by position: with `newer` */
+    struct node_set are_out;     /* … and those that are not part of it */
+    uint64_t away_ms[NODES_MAX]; /* by position: cannot be reached since then; 0: it can */
 };
 
 /* `refuses`, `settled`: as they were made durable. */

@@ -161,18 +161,30 @@ bool effects_check(struct effects *effects, const struct check_subject *subject)
     return effect != NULL;
 }
 
-bool effects_read_row(struct effects *effects, uint64_t read_id, const struct row_key *key)
+static bool key_read(struct effects *effects, uint64_t read_id, enum engine_space space,
+                     const struct key_bytes *key)
 {
-    struct key_bytes begin = row_key_encode(key);
-    struct key_bytes end = begin;
+    struct key_bytes end = *key;
     COLUMBA_ASSERT(end.size < sizeof(end.bytes));
     end.bytes[end.size++] = 0;
     return effects_read(effects, read_id,
-                        &(struct read_query){.space = SPACE_ROWS,
-                                             .begin = key_slice(&begin),
+                        &(struct read_query){.space = space,
+                                             .begin = key_slice(key),
                                              .end = key_slice(&end),
                                              .limit_rows = 1,
                                              .limit_bytes = ROW_MAX_BYTES});
+}
+
+bool effects_read_row(struct effects *effects, uint64_t read_id, const struct row_key *key)
+{
+    const struct key_bytes bytes = row_key_encode(key);
+    return key_read(effects, read_id, SPACE_ROWS, &bytes);
+}
+
+bool effects_read_meta(struct effects *effects, uint64_t read_id, const char *name)
+{
+    const struct key_bytes key = local_meta_key(name);
+    return key_read(effects, read_id, SPACE_LOCAL, &key);
 }
 
 void effects_cut(struct effects *effects, struct effect_node **before)

@@ -63,6 +63,8 @@ bool effects_note(struct effects *effects, const struct act_note *note);
 bool effects_check(struct effects *effects, const struct check_subject *subject);
 /* This one row. */
 bool effects_read_row(struct effects *effects, uint64_t read_id, const struct row_key *key);
+/* The local row of local_meta_key. */
+bool effects_read_meta(struct effects *effects, uint64_t read_id, const char *name);
 /* Takes back what was added since last_next was `before`, in this step. */
 void effects_cut(struct effects *effects, struct effect_node **before);
 

@@ -96,17 +96,8 @@ static void chunk_found(struct core *core, struct op *op, const struct event *ev
 
 static bool position_ask(struct core *core, struct op *op)
 {
-    const struct key_bytes name = local_meta_key(POSITION_NAME);
-    struct key_bytes behind = name;
-    behind.bytes[behind.size] = 0;
-    behind.size++;
-    const struct read_query query = {.space = SPACE_LOCAL,
-                                     .begin = key_slice(&name),
-                                     .end = key_slice(&behind),
-                                     .limit_rows = 1,
-                                     .limit_bytes = KIB};
     op->read_done = position_read;
-    return effects_read(&core->effects, op_reference(op), &query);
+    return effects_read_meta(&core->effects, op_reference(op), POSITION_NAME);
 }
 
 static bool chunk_ask(struct core *core, struct op *op)

@@ -110,7 +110,7 @@ static void step_begin(struct core *core, struct op *op, struct task *task)
     COLUMBA_ASSERT(erase->state == ERASE_IDLE || erase->task == task->id);
     if (erase->state == ERASE_IDLE) {
         op->read_done = progress_loaded;
-        if (!erase_saved_request(core, op, "erase")) {
+        if (!effects_read_meta(&core->effects, op_reference(op), "erase")) {
             erase_op_end(core, op, sweep, ERR_NO_MEMORY);
         }
     } else if (!erase->is_marked) {

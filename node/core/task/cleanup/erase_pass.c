@@ -127,20 +127,6 @@ uint64_t erase_pass_progress(const struct erase_pass *pass)
     return token_on_ring(pass->token) / (tokens / ERASE_PROGRESS_TOTAL);
 }
 
-bool erase_saved_request(struct core *core, struct op *op, const char *name)
-{
-    const struct key_bytes begin = local_meta_key(name);
-    struct key_bytes end = begin;
-    end.bytes[end.size] = 0;
-    end.size++;
-    const struct read_query query = {.space = SPACE_LOCAL,
-                                     .begin = key_slice(&begin),
-                                     .end = key_slice(&end),
-                                     .limit_rows = 1,
-                                     .limit_bytes = PAGE_MAX_BYTES};
-    return effects_read(&core->effects, op_reference(op), &query);
-}
-
 struct reader erase_saved_reader(const struct event *event)
 {
     struct reader pair = reader_of(event->read_done.packed);

@@ -26,8 +26,7 @@ void erase_pass_resume(struct erase_pass *pass);
 void erase_pass_step(struct core *core, struct op *op, struct erase_pass *pass);
 /* Within the current keyspace, up to ERASE_PROGRESS_TOTAL. */
 uint64_t erase_pass_progress(const struct erase_pass *pass);
-/* Reads a row of LOCAL_META for op->read_done. False: no memory. */
-bool erase_saved_request(struct core *core, struct op *op, const char *name);
+/* The value of a row that effects_read_meta has read. */
 struct reader erase_saved_reader(const struct event *event);
 
 #endif

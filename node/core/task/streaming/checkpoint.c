@@ -127,21 +127,12 @@ static void row_read(struct core *core, struct op *op, const struct event *event
 void checkpoint_load(struct core *core)
 {
     COLUMBA_ASSERT(core->streaming.checkpoint.state == CHECKPOINT_UNREAD);
-    const struct key_bytes key = local_meta_key(STREAMING_CHECKPOINT_NAME);
-    struct key_bytes behind = key;
-    behind.bytes[behind.size] = 0;
-    behind.size++;
-    const struct read_query query = {.space = SPACE_LOCAL,
-                                     .begin = key_slice(&key),
-                                     .end = key_slice(&behind),
-                                     .limit_rows = 1,
-                                     .limit_bytes = CHECKPOINT_MAX_BYTES};
     struct op *op = op_begin_coordinated(core);
     if (op == NULL) {
         return;
     }
     op->read_done = row_read;
-    if (effects_read(&core->effects, op_reference(op), &query)) {
+    if (effects_read_meta(&core->effects, op_reference(op), STREAMING_CHECKPOINT_NAME)) {
         core->streaming.checkpoint.state = CHECKPOINT_READING;
     } else {
         op_end(core, op);
