@@ -21,6 +21,7 @@ if(COLUMBA_ROCKSDB)
         SOURCES rocksdb/compaction/rocksdb_upkeep.cc
             rocksdb/hooks/rocksdb_blocks.cc rocksdb/hooks/rocksdb_files.cc
             rocksdb/hooks/rocksdb_merge.c rocksdb/hooks/rocksdb_prefetch.cc
+            rocksdb/hooks/rocksdb_write_back.cc
             rocksdb/hooks/rocksdb_external.cc rocksdb/hooks/rocksdb_waits.c
         LIBS columba_store_files columba_rocksdb)
     if(uses_internals)
@@ -33,10 +34,12 @@ if(COLUMBA_ROCKSDB)
     if(CMAKE_CXX_COMPILER_ID MATCHES Clang)
         set_property(SOURCE rocksdb/hooks/rocksdb_files.cc rocksdb/hooks/rocksdb_memtable.cc
             rocksdb/hooks/rocksdb_blocks.cc rocksdb/hooks/rocksdb_prefetch.cc
+            rocksdb/hooks/rocksdb_write_back.cc
             rocksdb/compaction/rocksdb_upkeep.cc rocksdb/hooks/rocksdb_external.cc
             PROPERTY COMPILE_OPTIONS -fno-sanitize=vptr,function)
     endif()
     set_property(SOURCE rocksdb/hooks/rocksdb_blocks.cc rocksdb/hooks/rocksdb_prefetch.cc
+        rocksdb/hooks/rocksdb_write_back.cc
         rocksdb/hooks/rocksdb_external.cc
         APPEND # for clang-tidy, as below
         PROPERTY COMPILE_OPTIONS -std=gnu++${CMAKE_CXX_STANDARD})

@@ -5,9 +5,7 @@
 
 #include "base/assert.h"
 #include "node/store/files/store_files.h"
-
-/* RocksDB ignores a file with this name. */
-#define OPEN_TABLE_NAME "ingest.sst"
+#include "node/store/rocksdb/hooks/rocksdb_write_back.h"
 
 struct addition {
     struct rocksdb_ingest *ingest;
@@ -17,7 +15,7 @@ struct addition {
 void rocksdb_ingest_discard(const char *directory)
 {
     char path[PATH_MAX];
-    (void)snprintf(path, sizeof path, "%s/" OPEN_TABLE_NAME, directory);
+    (void)snprintf(path, sizeof path, "%s/" INGESTED_TABLE_NAME, directory);
     (void)unlink(path);
 }
 
@@ -25,7 +23,7 @@ void rocksdb_ingest_init(struct rocksdb_ingest *ingest, rocksdb_t *database,
                          const rocksdb_options_t *options, const char *directory)
 {
     *ingest = (struct rocksdb_ingest){.database = database, .options = options};
-    (void)snprintf(ingest->path, sizeof ingest->path, "%s/" OPEN_TABLE_NAME, directory);
+    (void)snprintf(ingest->path, sizeof ingest->path, "%s/" INGESTED_TABLE_NAME, directory);
 }
 
 void rocksdb_ingest_clear(struct rocksdb_ingest *ingest)

@@ -5,8 +5,9 @@
 #include "node/store/row/key.h"
 #include "node/store/row/row.h"
 
-/* A scan fills a page and ends; the next one goes on behind its last key. */
-#define PAGE_FILLED_BYTES (4u * MIB)
+/* A scan fills a page and ends; the next one goes on behind its last key. The pages of all stores
+ * fit into the CPU's cache. */
+#define PAGE_FILLED_BYTES (256u * KIB)
 #define ITEM_MAX_BYTES (KEY_MAX_BYTES + ROW_MAX_BYTES + 16u)
 #define PAGE_BYTES (PAGE_FILLED_BYTES + ITEM_MAX_BYTES)
 

@@ -10,6 +10,7 @@
 
 #include "node/store/rocksdb/hooks/rocksdb_handles.h"
 #include "node/store/rocksdb/hooks/rocksdb_prefetch.h"
+#include "node/store/rocksdb/hooks/rocksdb_write_back.h"
 
 extern "C" {
 #include "base/bytes.h"
@@ -411,7 +412,7 @@ rocksdb_env_t *rocksdb_files_env_create(const struct data_keys *keys, enum files
 {
     /* From version 8 on, RocksDB would read a corrupt record of a kept log again forever. */
     const bool decodes = keys != nullptr || reading == FILES_EXPECT_ROT || ROCKSDB_MAJOR > 7;
-    const auto plain = rocksdb_prefetch_files();
+    const auto plain = rocksdb_write_back_files(rocksdb_prefetch_files());
     return rocksdb_env_wrap(
         NewCompositeEnv(decodes ? std::make_shared<Files>(plain, keys) : plain));
 }
