@@ -371,7 +371,9 @@ enum channel_result channel_unseal(struct channel *channel, struct slice record,
     if (!noise_open(&channel->receiving, slice_of(NULL, 0), sealed, out)) {
         return CHANNEL_NOT_GENUINE;
     }
-    channel->is_proven = true;
+    if (!channel->is_proven) { /* from then on, other threads may read it */
+        channel->is_proven = true;
+    }
     key_change(&channel->receiving);
     *out_bytes = sealed.size - NOISE_TAG_BYTES;
     return CHANNEL_FINE;

@@ -73,6 +73,7 @@ columba_unit_test(boundaries LIBS columba_config columba_core columba_store)
 columba_unit_test(discovery LIBS columba_shell -Wl,--wrap=talk_connect,--wrap=talk_ask,--wrap=usleep
     -Wl,--wrap=connect,--wrap=send,--wrap=recv)
 columba_unit_test(buffer LIBS columba_shell)
+columba_unit_test(stream_threads LIBS columba_shell LABELS threads)
 columba_unit_test(store_shape LIBS columba_shell)
 columba_unit_test(pace LIBS columba_shell)
 columba_unit_test(memory_watch LIBS columba_shell)
@@ -160,4 +161,12 @@ if(COLUMBA_TESTS)
             ENVIRONMENT COLUMBA_TEST_SEALED=1)
         set_tests_properties(shell_${noun} shell_${noun}_sealed PROPERTIES COST 5)
     endforeach()
+    # And with I/O threads, which hosts of more than two cores have by default.
+    foreach(noun cluster hostile limits peers trust)
+        add_test(NAME shell_${noun}_threads COMMAND test_shell_${noun})
+        set_tests_properties(shell_${noun}_threads PROPERTIES LABELS "threads" COST 5
+            ENVIRONMENT COLUMBA_TEST_IO_THREADS=1)
+    endforeach()
+    set_property(TEST shell_cluster_threads shell_limits_threads APPEND PROPERTY
+        ENVIRONMENT COLUMBA_TEST_SEALED=1)
 endif()

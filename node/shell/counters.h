@@ -72,6 +72,7 @@
     X(load_permille, "thousandths of one CPU that the core and commit threads use (now)")          \
     X(turns, "event-loop iterations that did work")                                                \
     X(writes_to_sockets, "system calls that wrote to a connection")                                \
+    X(writes_by_io_threads, "system calls of I/O threads that wrote to a connection")              \
     X(gossip_received, "gossip packets received")                                                  \
     X(gossip_refused, "gossip packets rejected: from another cluster, or replayed")                \
     X(gossip_sent, "gossip packets sent")                                                          \

@@ -62,6 +62,7 @@ static void node_close(struct node *node)
     gossiper_close(node);
     peers_stop(node);
     connections_close(node);
+    stream_threads_stop(&node->streams);
     committer_stop(&node->committer);
     readers_stop(&node->readers);
     readers_stop(&node->background_readers);
@@ -576,6 +577,9 @@ static enum columba_error threads_start(struct node *node)
     if (error == COLUMBA_OK) {
         error = readers_start(&node->background_readers, &background);
     }
+    if (error == COLUMBA_OK) {
+        error = stream_threads_start(&node->streams, (unsigned)config->io_threads);
+    }
     return error;
 }
 
@@ -662,8 +666,8 @@ static uint64_t open_files_other(const struct node *node)
     uint64_t checks =
         *node->config->send_check_url == '\0' ? 0 : node->config->send_check_calls_max;
     return node->config->engine_open_files_max + OPEN_FILES_OTHER + checks +
-           of_node * node->topology->node_count + INTAKE_ADMINISTRATION_CONNECTIONS +
-           INTAKE_GREETINGS_SPARE;
+           IO_THREAD_OPEN_FILES * node->config->io_threads + of_node * node->topology->node_count +
+           INTAKE_ADMINISTRATION_CONNECTIONS + INTAKE_GREETINGS_SPARE;
 }
 
 static enum columba_error limits_set(struct node *node, char *out_text)

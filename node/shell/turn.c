@@ -72,15 +72,16 @@ static struct readers *readers_for(struct node *node, const struct read_query *q
 
 static void effect_read(struct node *node, uint64_t read_id, const struct read_query *query)
 {
-    if (!read_query_is_long(query) && read_from_memory(node, read_id, query)) {
+    const bool is_short = !read_query_is_long(query);
+    const enum engine_tier tier = is_short && node->turn.pools_reads ? TIER_MEMORY : TIER_ALL;
+    if (is_short && tier == TIER_ALL && read_from_memory(node, read_id, query)) {
         return;
     }
     enum columba_error error = ERR_OVERLOADED;
     if (intake_read_take(&node->intake)) {
-        error = readers_submit(readers_for(node, query), read_id, query);
+        error = readers_submit(readers_for(node, query), read_id, query, tier);
         if (error == COLUMBA_OK) {
             node->counters.reads_disk++;
-            node->turn.pace.window_reads += !read_query_is_long(query);
             return;
         }
         intake_read_give_back(&node->intake);
@@ -267,6 +268,11 @@ static void turn_rest(struct node *node)
         pace_measure(&turn->pace, now_ns,
                      thread_cpu_ns() + committer_cpu_us(&node->committer) * 1000u);
         node->counters.load_permille = turn->pace.load_permille;
+        /* The pool costs a read a turn, which pays on a busy node that has other cores. It lowers
+         * the load, so it ends at a lower one than it began. */
+        const uint32_t busy_permille = turn->pools_reads ? PACE_FREE_PERMILLE : PACE_FULL_PERMILLE;
+        turn->pools_reads =
+            node->config->io_threads > 0 && turn->pace.load_permille >= busy_permille;
     }
     uint64_t wait_ns = pace_wait_ns(&turn->pace, turn->rested_ns, now_ns, PACE_TURN_MAX_NS);
     if (wait_ns != 0 && node->mode == NODE_NORMAL) {
@@ -363,9 +369,11 @@ static void tick_set(struct node *node)
 void turn_end(struct node *node)
 {
     if (!node->turn.has_work) {
+        io_threads_wake(&node->streams.threads);
         return;
     }
     node->counters.turns++;
+    stream_threads_poll(&node->streams);
     node->turn.table->before_end(node);
     do {
         /* Output that left may have made room for input that was kept, and output that failed is
@@ -378,6 +386,7 @@ void turn_end(struct node *node)
         batch_hand(node);
         stream_flush_all(&node->streams);
     } while (node->turn.has_work || !list_is_empty(&node->connections.resumable));
+    io_threads_wake(&node->streams.threads);
     readers_wake(&node->readers);
     readers_wake(&node->background_readers);
     atomic_store(&node->turn.job_slowdown, background_slowdown(node->core, BACKGROUND_BACKUP));
@@ -420,6 +429,7 @@ static void reads_take(struct node *node, struct readers *readers)
     turn_begin(node);
     while ((job = readers_take_done(readers)) != NULL) {
         intake_read_give_back(&node->intake);
+        node->turn.pace.window_reads += job->tier == TIER_ALL && !read_query_is_long(&job->query);
         turn_event(node, &(struct event){
                              .type = EVENT_READ_DONE,
                              .read_done = {.read_id = job->read_id,

@@ -5,7 +5,8 @@
  * thread, each connection's output leaves in one write, and the core's timer is set.
  *
  * Reads that memory can serve are made at once, between two steps of the core; others go to the
- * reader pool. A request that cannot leave for another node is answered in its place, at once.
+ * reader pool. On a busy node with I/O threads, all of them do.
+ * A request that cannot leave for another node is answered in its place, at once.
  * Nothing here blocks, but for the rest that a busy node takes between two turns so that each has
  * more to do (pace.h).
  */
@@ -84,6 +85,7 @@ struct turn {
     unsigned outcome_count;
     unsigned outcome_capacity;
     bool has_work;
+    bool pools_reads; /* those from memory too */
 };
 
 /* ERR_NO_MEMORY: no handle was made. */

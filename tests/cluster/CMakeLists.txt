@@ -1,7 +1,4 @@
 # Whole clusters of real processes: label cluster.
-if(NOT COLUMBA_ROCKSDB)
-    return()
-endif()
 # `test --twice` runs each of them with sanitizers (label once), but these only as released (label
 # heavy). They are large, long, or about scripts, and lighter ones go the same ways through the programs:
 #   chaos: crash, power_loss, drain     hints: repair, crash     complete: devices, listen
@@ -30,6 +27,13 @@ function(columba_cluster_test name)
     endif()
 endfunction()
 
+# The thread sanitizer's build has no RocksDB, which the others need.
+if(NOT COLUMBA_ROCKSDB)
+    columba_cluster_test(io_threads ARGUMENTS memory LABELS threads)
+    add_dependencies(threads_tests columbad columba_cli columbactl columba-bench)
+    return()
+endif()
+columba_cluster_test(io_threads ARGUMENTS rocksdb)
 columba_cluster_test(erase)
 columba_cluster_test(erase_final)
 columba_cluster_test(erase_batch)

@@ -278,6 +278,7 @@ on what each option may be.
   scrub_interval: 7d  # 1s to 14d
   background_threads: 2  # 1 to 64
   reader_threads: 8  # 1 to 64
+  io_threads: auto # 0  # 0 to 8
   erasure_delay: 1h  # 0ms to 30d
   fanout_members_max: 1024  # 1 to 7000
   push_command: ""  # 0 to 4096 bytes

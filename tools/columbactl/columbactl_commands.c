@@ -365,7 +365,7 @@ const struct tool_command ctl_command_table[] = {
                 "Options add gateways, the push relay, the web chat and a proxy with TLS, with all "
                 "their secrets. Their hosts need not run a node.",
         .examples = "columbactl init db1.example db2.example db3.example\n"
-                    "columbactl init --out large --nodes-per-host 4 --memory 64GiB db1 db2 db3\n"
+                    "columbactl init --out large --cores 16 --memory 64GiB db1 db2 db3\n"
                     "columbactl init --out chat --web-host db1 --relay-host db1 db1 db2 db3",
     },
     {

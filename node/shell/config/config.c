@@ -9,10 +9,12 @@
 #include <string.h>
 #include <sys/resource.h>
 
+#include "base/node_cores.h"
 #include "base/s3/role.h"
 #include "base/s3_address.h"
 #include "node/shell/config/config_file.h"
 #include "node/shell/config/config_legacy.h"
+#include "node/shell/config/machine_cores.h"
 #include "node/shell/config/machine_memory.h"
 #include "node/shell/config/memory_plan.h"
 #include "node/shell/config/option.h"
@@ -28,6 +30,21 @@
 
 #define DATACENTER_DEFAULT "dc1"
 #define RACK_DEFAULT "rack1"
+
+static enum columba_error io_threads_choose(struct config_load *load)
+{
+    const char *given = getenv("COLUMBA_CPU_CORES");
+    uint64_t cores = 1;
+    if (load->is_file && (given == NULL || *given == '\0')) {
+        cores = machine_cores();
+    } else if (load->is_file && (!units_parse_number(given, &cores) || cores == 0)) {
+        return config_fail(load, 0,
+                           "the environment variable COLUMBA_CPU_CORES must be a whole number of "
+                           "at least 1: correct or unset it");
+    }
+    load->config->io_threads = io_threads_for_cores(cores);
+    return COLUMBA_OK;
+}
 
 static enum columba_error defaults_set(struct config_load *load)
 {
@@ -53,7 +70,7 @@ static enum columba_error defaults_set(struct config_load *load)
         }
         load->config->engine_open_files_max = memory_plan_open_files(load->config, files.rlim_max);
     }
-    return COLUMBA_OK;
+    return load->config->is_auto[CONFIG_io_threads] ? io_threads_choose(load) : COLUMBA_OK;
 }
 
 static enum columba_error listen_parse(struct config_load *load)

@@ -131,6 +131,7 @@ void carryover_detach(struct node *node)
     if (!node->ring.is_due || node->is_stopped || node->carryover.detached == NULL) {
         return;
     }
+    stream_threads_stop(&node->streams);
     for (uint16_t i = 0; i < node->topology->node_count; i++) {
         outgoing_detach(node, i);
     }

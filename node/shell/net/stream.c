@@ -41,6 +41,7 @@ void stream_shared_clear(struct stream_shared *shared)
     memo_free(&shared->memo);
     memo_free(&shared->met);
     buffer_pool_clear(&shared->buffers);
+    io_threads_clear(&shared->threads);
     shared->read_buffer = NULL;
 }
 

@@ -19,7 +19,8 @@
  *              connection)
  *   CLOSED     the handle is being closed; `closed` is called once and may free the stream
  *
- * Belongs to the core thread.
+ * A stream belongs to the core's thread. After its handshake, one of the node's I/O threads may do
+ * its system calls and its cryptography (io_threads.h), with one read and one write at a time.
  */
 #ifndef COLUMBA_NODE_SHELL_STREAM_H
 #define COLUMBA_NODE_SHELL_STREAM_H
@@ -33,6 +34,7 @@
 #include "node/core/machine/intake.h"
 #include "node/shell/config/address.h"
 #include "node/shell/net/buffer.h"
+#include "node/shell/net/io_threads.h"
 #include "node/shell/counters.h"
 #include "proto/frame.h"
 #include "proto/message.h"
@@ -87,9 +89,10 @@ struct stream {
     uv_write_t write;
     const struct stream_table *table;
     struct stream_shared *shared;
-    struct list dirty;   /* among the streams with output of this turn */
-    struct list watched; /* among the streams with a deadline */
-    struct list stalled; /* among those whose socket did not take all, the longest first */
+    struct io_socket *io; /* NULL: the core's thread reads and writes the socket */
+    struct list dirty;    /* among the streams with output of this turn */
+    struct list watched;  /* among the streams with a deadline */
+    struct list stalled;  /* among those whose socket did not take all, the longest first */
     uint64_t deadline_ms;
     uint64_t stalled_ms;    /* since when */
     uint64_t held_bytes;    /* memory of both outputs, as it was counted */
@@ -99,10 +102,10 @@ struct stream {
     struct stream_input sealed; /* the begin of a record */
     struct stream_input input;  /* … of a frame */
     struct buffer output;       /* is being filled */
-    struct buffer writing;      /* is with the system, while is_writing */
+    struct buffer writing;      /* is being sent; without its bytes while a thread has them */
     size_t written;             /* of `writing` */
     uint8_t state;              /* enum stream_state */
-    bool is_writing;
+    bool is_writing;            /* the socket did not take it at once */
     bool is_paused;
     bool is_reading;
     bool has_handshake_deadline;
@@ -134,6 +137,7 @@ struct stream_shared {
     struct memo memo; /* both as in struct channel_setup; without an identity they have no rows */
     struct memo met;
     struct buffer_pool buffers;
+    struct io_threads threads;
     uint64_t handshakes_ns; /* spent on them since handshake_queue.h last paused */
     /* Output of closed streams. It is freed only when the loop iteration ends, which may be late.
      */
@@ -148,6 +152,13 @@ enum columba_error stream_shared_init(struct stream_shared *shared,
                                       const struct stream_options *options);
 /* Takes one that was never made. */
 void stream_shared_clear(struct stream_shared *shared);
+
+/* With 0, the core's thread does all. They must be stopped also after ERR_NO_MEMORY. */
+enum columba_error stream_threads_start(struct stream_shared *shared, unsigned count);
+/* For the turn: takes what they have finished, also the writes for which they woke nobody. */
+void stream_threads_poll(struct stream_shared *shared);
+/* Every stream returns to the core's thread, and its owner gets what was read for it. */
+void stream_threads_stop(struct stream_shared *shared);
 
 /* Makes the handle; the socket is the owner's to accept or connect. On failure `closed` will not be
  * called. */
@@ -185,7 +196,8 @@ struct detached_stream {
     struct stream_input input;
 };
 
-/* Closes the stream, but not its socket. False: it has unsent output, or no descriptor is free. */
+/* Closes the stream, but not its socket. The threads must have stopped. False: it has unsent
+ * output, or no descriptor is free. */
 bool stream_detach(struct stream *stream, struct detached_stream *out_detached);
 /* In place of stream_start. On success `detached` is empty, and the stream is paused. */
 bool stream_attach(struct stream *stream, struct detached_stream *detached);

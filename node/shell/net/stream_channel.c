@@ -97,29 +97,6 @@ static enum channel_result greeting_take(struct stream *stream, struct slice rec
     return result;
 }
 
-/* Opens a record where it lies and moves what it said behind what those before it said. */
-static enum channel_result record_take(struct stream *stream, uint8_t *record, size_t size,
-                                       struct slice *plain)
-{
-    uint8_t *body = record + CHANNEL_HEADER_BYTES;
-    size_t got = 0;
-    if (!stream->channel->is_open) {
-        return greeting_take(stream, slice_of(record, size));
-    }
-    enum channel_result result =
-        channel_unseal(stream->channel, slice_of(record, size), body, &got);
-    if (result != CHANNEL_FINE) {
-        return result;
-    }
-    if (plain->size == 0) {
-        plain->data = body;
-    } else {
-        memmove((uint8_t *)(uintptr_t)plain->data + plain->size, body, got);
-    }
-    plain->size += got;
-    return CHANNEL_FINE;
-}
-
 static bool rest_keep(struct stream *stream, const uint8_t *bytes, size_t size)
 {
     if (size == 0) {
@@ -135,17 +112,26 @@ static bool rest_keep(struct stream *stream, const uint8_t *bytes, size_t size)
     return true;
 }
 
+bool stream_unsealed_check(struct stream *stream, const struct unsealed *unsealed)
+{
+    if (unsealed->result != CHANNEL_FINE) {
+        channel_refuse(stream, unsealed->result);
+        return false;
+    }
+    return rest_keep(stream, unsealed->rest.data, unsealed->rest.size);
+}
+
 bool stream_unseal(struct stream *stream, uint8_t *bytes, size_t size, struct slice *out_plain)
 {
     *out_plain = slice_of(NULL, 0);
-    while (true) {
-        size_t record = channel_record_bytes(slice_of(bytes, size));
+    while (!stream->channel->is_open) {
+        const size_t record = channel_record_bytes(slice_of(bytes, size));
         enum channel_result result = CHANNEL_UNKNOWN;
         if (record <= CHANNEL_RECORD_MAX_BYTES) {
             if (record == 0 || record > size) {
                 return rest_keep(stream, bytes, size);
             }
-            result = record_take(stream, bytes, record, out_plain);
+            result = greeting_take(stream, slice_of(bytes, record));
         }
         if (result != CHANNEL_FINE) {
             channel_refuse(stream, result);
@@ -154,4 +140,7 @@ bool stream_unseal(struct stream *stream, uint8_t *bytes, size_t size, struct sl
         bytes += record;
         size -= record;
     }
+    const struct unsealed unsealed = records_unseal(stream->channel, bytes, size);
+    *out_plain = unsealed.plain;
+    return stream_unsealed_check(stream, &unsealed);
 }

@@ -9,6 +9,7 @@
 bool stream_detach(struct stream *stream, struct detached_stream *out_detached)
 {
     uv_os_fd_t own;
+    COLUMBA_ASSERT(stream->io == NULL);
     stream_flush(stream);
     if (stream->state != STREAM_OPEN || stream_unsent_bytes(stream) > 0 ||
         uv_fileno((uv_handle_t *)&stream->tcp, &own) != 0) {

@@ -155,6 +155,10 @@ static void kept_take(struct stream *stream)
 static void unsealed_arrived(struct stream *stream, struct slice plain)
 {
     struct stream_input *input = &stream->input;
+    if (plain.size == 0) {
+        stream_partial_watch(stream, false);
+        return;
+    }
     if (input->size == 0) {
         frames_take(stream, plain);
         return;
@@ -175,13 +179,17 @@ static void sealed_arrived(struct stream *stream, size_t size)
     struct slice plain;
     size_t kept = stream->sealed.size;
     stream_input_release(stream, &stream->sealed);
-    if (!stream_unseal(stream, stream->shared->read_buffer, kept + size, &plain)) {
-        return;
-    }
-    if (plain.size > 0) {
+    if (stream_unseal(stream, stream->shared->read_buffer, kept + size, &plain)) {
         unsealed_arrived(stream, plain);
-    } else {
-        stream_partial_watch(stream, false);
+    }
+}
+
+void stream_input_take(struct stream *stream, const struct unsealed *unsealed)
+{
+    COLUMBA_ASSERT(stream->state == STREAM_OPEN);
+    stream_input_release(stream, &stream->sealed);
+    if (stream_unsealed_check(stream, unsealed)) {
+        unsealed_arrived(stream, unsealed->plain);
     }
 }
 
@@ -231,20 +239,38 @@ static void read_done(uv_stream_t *handle, ssize_t size, const uv_buf_t *buffer)
     }
 }
 
+/* A read brings at most this much for each turn. Clients are many, and keep it if they are paused.
+ */
+static void read_submit(struct stream *stream)
+{
+    struct io_read *job = &stream->io->read;
+    if (job->job.is_pending || stream->io->release.is_pending) {
+        return;
+    }
+    job->channel = stream->state == STREAM_OPEN ? stream->channel : NULL;
+    job->begun = slice_of(stream->sealed.bytes, stream->sealed.size);
+    job->max_bytes = stream->side == INTAKE_NODES ? IO_READ_MAX_BYTES : (size_t)STREAM_READ_BYTES;
+    io_job_submit(&job->job);
+}
+
 void stream_reading_start(struct stream *stream)
 {
-    if (!stream->is_reading) {
+    if (stream->io != NULL) {
+        stream->is_reading = true;
+        read_submit(stream);
+    } else if (!stream->is_reading) {
         stream->is_reading =
             uv_read_start((uv_stream_t *)&stream->tcp, read_allocate, read_done) == 0;
     }
 }
 
+/* A read that an I/O thread already has may still bring something, which is then kept. */
 void stream_reading_stop(struct stream *stream)
 {
-    if (stream->is_reading) {
+    if (stream->is_reading && stream->io == NULL) {
         uv_read_stop((uv_stream_t *)&stream->tcp);
-        stream->is_reading = false;
     }
+    stream->is_reading = false;
 }
 
 void stream_pause(struct stream *stream)

@@ -2,6 +2,7 @@
 #include <string.h>
 #include <sys/socket.h>
 
+#include "base/assert.h"
 #include "node/shell/net/stream_parts.h"
 #include "proto/codec.h"
 
@@ -54,7 +55,7 @@ enum columba_error stream_send(struct stream *stream, const struct message *mess
     return error;
 }
 
-static void output_left(struct stream *stream, size_t size)
+void stream_output_left(struct stream *stream, size_t size)
 {
     stream_counters(stream)->bytes_queued -= size;
     stream_counters(stream)->bytes_sent += size;
@@ -73,14 +74,13 @@ static void output_end(struct stream *stream)
     stream_reading_start(stream);
 }
 
-static void write_done(uv_write_t *write, int status)
+void stream_write_end(struct stream *stream, int uv_error)
 {
-    struct stream *stream = container_of(write, struct stream, write);
     size_t size = stream->writing.size - stream->written;
     stream->is_writing = false;
     list_remove(&stream->stalled);
-    if (status == 0) {
-        output_left(stream, size);
+    if (uv_error == 0) {
+        stream_output_left(stream, size);
     } else {
         stream_counters(stream)->bytes_queued -= size;
     }
@@ -90,8 +90,8 @@ static void write_done(uv_write_t *write, int status)
     if (stream->state == STREAM_CLOSED) {
         return;
     }
-    if (status != 0) {
-        stream_fail(stream, status);
+    if (uv_error != 0) {
+        stream_fail(stream, uv_error);
         return;
     }
     if (stream->table->drained != NULL && stream->state == STREAM_OPEN) {
@@ -101,23 +101,56 @@ static void write_done(uv_write_t *write, int status)
     stream_flush(stream);
 }
 
-/* What the system did not take at once goes into a queued write, which owns the buffer. */
-static void write_queue(struct stream *stream, size_t written)
+static void write_done(uv_write_t *write, int status)
 {
+    stream_write_end(container_of(write, struct stream, write), status);
+}
+
+/* The stream keeps the buffer's sizes, for its limits. `channel` is NULL if it needs no sealing. */
+static void write_submit(struct stream *stream, struct channel *channel)
+{
+    struct io_write *job = &stream->io->write;
+    COLUMBA_ASSERT(stream->writing.bytes != NULL);
+    *job = (struct io_write){.job = job->job,
+                             .channel = channel,
+                             .buffer = stream->writing,
+                             .written = stream->written,
+                             .waits = stream->is_writing,
+                             .is_quiet = !stream->is_writing && !stream->is_paused &&
+                                         stream->state == STREAM_OPEN &&
+                                         stream->writing.size <= (size_t)BUFFER_BYTES};
+    stream->writing.bytes = NULL;
+    io_job_submit(&job->job);
+}
+
+static void write_begin(struct stream *stream, size_t written)
+{
+    COLUMBA_ASSERT(stream->writing.size == 0 && written < stream->output.size);
     stream->writing = stream->output;
     stream->output = (struct buffer){0};
-    stream->written = buffer_trim(&stream->writing, written);
+    stream->written = written;
+}
+
+void stream_write_rest(struct stream *stream)
+{
+    stream->written = buffer_trim(&stream->writing, stream->written);
     stream_held_count(stream);
-    stream->stalled_ms = stream_now_ms(stream);
-    stream->is_stalled_for_long = false;
-    list_append(&stream->shared->stalled, &stream->stalled);
+    if (!stream->is_writing) {
+        stream->is_writing = true;
+        stream->stalled_ms = stream_now_ms(stream);
+        stream->is_stalled_for_long = false;
+        list_append(&stream->shared->stalled, &stream->stalled);
+    }
+    if (stream->io != NULL) {
+        write_submit(stream, NULL);
+        return;
+    }
     uv_buf_t rest = uv_buf_init((char *)stream->writing.bytes + stream->written,
                                 (unsigned)(stream->writing.size - stream->written));
-    stream->is_writing = true;
     stream_counters(stream)->writes_to_sockets++;
     int failed = uv_write(&stream->write, (uv_stream_t *)&stream->tcp, &rest, 1, write_done);
     if (failed != 0) {
-        write_done(&stream->write, failed);
+        stream_write_end(stream, failed);
     }
 }
 
@@ -125,40 +158,72 @@ static void write_queue(struct stream *stream, size_t written)
  * ended. */
 static bool output_seal(struct stream *stream)
 {
-    struct buffer_pool *pool = &stream->shared->buffers;
-    struct buffer sealed = {0};
-    struct slice plain = slice_of(stream->output.bytes, stream->output.size);
-    size_t size = channel_sealed_bytes(plain.size);
+    const size_t plain_bytes = stream->output.size;
     if (!stream->channel->is_open) {
         if (stream->state == STREAM_FLUSHING) {
             stream_close(stream); /* nobody is there yet who could read it */
         }
         return false;
     }
-    uint8_t *bytes = buffer_reserve(&sealed, pool, size);
-    if (bytes == NULL) {
-        buffer_release(&sealed, pool);
+    if (!buffer_seal(&stream->output, &stream->shared->buffers, stream->channel)) {
         stream_fail(stream, UV_ENOMEM);
         return false;
     }
-    channel_seal(stream->channel, plain, bytes);
-    sealed.size = size;
-    stream_counters(stream)->bytes_queued += size - plain.size;
-    buffer_release(&stream->output, pool);
-    stream->output = sealed;
+    stream_counters(stream)->bytes_queued += stream->output.size - plain_bytes;
     return true;
+}
+
+/* A handshake uses the node's identity and memos, so it stays with the core's thread. Without
+ * memory the stream stays there too. */
+static void thread_assign(struct stream *stream)
+{
+    uv_os_fd_t fd;
+    const bool is_established = stream->state == STREAM_OPEN && !stream->has_handshake_deadline &&
+                                (stream->channel == NULL || stream->channel->is_proven);
+    if (!is_established || uv_fileno((uv_handle_t *)&stream->tcp, &fd) != 0) {
+        return;
+    }
+    const bool was_reading = stream->is_reading;
+    stream_reading_stop(stream);
+    stream->io = io_socket_create(&stream->shared->threads, fd, stream);
+    if (was_reading) {
+        stream_reading_start(stream);
+    }
+}
+
+/* Its memory stays in use until the thread returns it, and a turn may write to thousands. */
+static void output_hand_over(struct stream *stream)
+{
+    write_begin(stream, 0);
+    if (intake_is_half_full(stream->shared->options.intake, stream->side)) {
+        (void)buffer_trim(&stream->writing, 0);
+        stream_held_count(stream);
+    }
+    write_submit(stream, stream->channel);
 }
 
 void stream_flush(struct stream *stream)
 {
     list_remove(&stream->dirty);
-    if (stream->is_writing || stream->state == STREAM_CLOSED) {
+    if (stream->io != NULL && stream->io->write.job.is_pending) {
+        io_write_await(&stream->io->write);
+        return;
+    }
+    if (stream->writing.size > 0 || stream->state == STREAM_CLOSED ||
+        (stream->io != NULL && stream->io->release.is_pending)) {
         return;
     }
     if (stream->output.size == 0) {
         if (stream->state == STREAM_FLUSHING) {
             output_end(stream);
         }
+        return;
+    }
+    if (stream->io == NULL && stream->shared->threads.is_running) {
+        thread_assign(stream);
+    }
+    if (stream->io != NULL) {
+        output_hand_over(stream);
         return;
     }
     if (stream->channel != NULL && !output_seal(stream)) {
@@ -172,9 +237,10 @@ void stream_flush(struct stream *stream)
         return;
     }
     size_t left = written < 0 ? 0 : (size_t)written;
-    output_left(stream, left);
+    stream_output_left(stream, left);
     if (left < stream->output.size) {
-        write_queue(stream, left);
+        write_begin(stream, left);
+        stream_write_rest(stream);
         return;
     }
     buffer_release(&stream->output, &stream->shared->buffers);

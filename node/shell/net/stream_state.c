@@ -1,6 +1,7 @@
 /* What a stream holds, its deadline, and its end: what input and output both need. */
 #include <stdlib.h>
 
+#include "base/assert.h"
 #include "base/sm.h"
 #include "node/shell/net/stream_parts.h"
 
@@ -131,6 +132,12 @@ static void handle_closed(uv_handle_t *handle)
     stream->table->closed(stream);
 }
 
+void stream_handle_close(struct stream *stream)
+{
+    COLUMBA_ASSERT(stream->state == STREAM_CLOSED && stream->io == NULL);
+    uv_close((uv_handle_t *)&stream->tcp, handle_closed);
+}
+
 void stream_close(struct stream *stream)
 {
     if (stream->state == STREAM_CLOSED) {
@@ -143,7 +150,11 @@ void stream_close(struct stream *stream)
     list_remove(&stream->dirty);
     list_remove(&stream->watched);
     list_remove(&stream->stalled);
-    uv_close((uv_handle_t *)&stream->tcp, handle_closed);
+    if (stream->io == NULL) {
+        stream_handle_close(stream);
+    } else if (!stream->io->release.is_pending) {
+        io_job_submit(&stream->io->release);
+    }
 }
 
 void stream_fail(struct stream *stream, int uv_error)

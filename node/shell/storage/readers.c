@@ -44,13 +44,23 @@ static void job_run(struct readers *readers, struct read_job *job, struct scratc
         return;
     }
     const struct scan_result result =
-        scan_run(readers->engine, &job->query, TIER_ALL, scratch->bytes);
+        scan_run(readers->engine, &job->query, job->tier, scratch->bytes);
     COLUMBA_ASSERT(result.packed.size == 0 || result.packed.data == scratch->bytes);
     job->buffer = malloc(result.packed.size + 1);
     if (job->buffer != NULL) {
         job->result = result;
         job->result.packed.data = memcpy(job->buffer, scratch->bytes, result.packed.size);
     }
+}
+
+static void job_requeue(struct readers *readers, struct read_job *job)
+{
+    free(job->buffer);
+    job->buffer = NULL;
+    job->tier = TIER_ALL;
+    pthread_mutex_lock(&readers->mutex);
+    list_append(&readers->waiting, &job->link);
+    pthread_mutex_unlock(&readers->mutex);
 }
 
 static void *reader_run(void *context)
@@ -65,6 +75,10 @@ static void *reader_run(void *context)
     }
     while ((job = job_next(readers)) != NULL) {
         job_run(readers, job, &scratch);
+        if (job->tier == TIER_MEMORY && job->result.error == ERR_OVERLOADED) {
+            job_requeue(readers, job);
+            continue;
+        }
         pthread_mutex_lock(&readers->mutex);
         list_append(&readers->finished, &job->link);
         readers->finished_bytes += job->result.packed.size;
@@ -129,13 +143,13 @@ void readers_stop(struct readers *readers)
 }
 
 enum columba_error readers_submit(struct readers *readers, uint64_t read_id,
-                                  const struct read_query *query)
+                                  const struct read_query *query, enum engine_tier tier)
 {
     struct read_job *job = malloc(sizeof *job + read_query_bytes(query));
     if (job == NULL) {
         return ERR_NO_MEMORY;
     }
-    *job = (struct read_job){.read_id = read_id, .query = *query};
+    *job = (struct read_job){.read_id = read_id, .query = *query, .tier = tier};
     read_query_move(&job->query, job->keys);
     list_init(&job->link);
     pthread_mutex_lock(&readers->mutex);

@@ -29,6 +29,7 @@ struct read_job {
     struct list link;
     uint64_t read_id;
     struct read_query query; /* its slices point into this allocation */
+    enum engine_tier tier;
     struct scan_result result;
     uint8_t *buffer; /* malloc; made by the thread that reads */
     uint8_t keys[];
@@ -62,9 +63,10 @@ enum columba_error readers_start(struct readers *readers, const struct readers_o
 /* Ends the threads after the reads at hand; drops what waits. */
 void readers_stop(struct readers *readers);
 
-/* Copies the query. ERR_NO_MEMORY. */
+/* Copies the query. With TIER_MEMORY, a read that misses queues again for the disk, so that the
+ * engine fetches the blocks of many reads at once. ERR_NO_MEMORY. */
 enum columba_error readers_submit(struct readers *readers, uint64_t read_id,
-                                  const struct read_query *query);
+                                  const struct read_query *query, enum engine_tier tier);
 /* At the end of a turn. Until then, a submitted read may wait. */
 void readers_wake(struct readers *readers);
 /* The next finished job, to be freed with read_job_free; NULL: none. */

@@ -115,6 +115,9 @@ static void config_make(struct shell_cluster *cluster, unsigned index, const cha
         sealed_node_make(name, path);
         used += snprintf(yaml + used, sizeof yaml - (size_t)used, "identity: %s\n", path);
     }
+    if (getenv("COLUMBA_TEST_IO_THREADS") != NULL) {
+        used += snprintf(yaml + used, sizeof yaml - (size_t)used, "io_threads: 2\n");
+    }
     used += snprintf(yaml + used, sizeof yaml - (size_t)used, "nodes:\n");
     for (unsigned i = 0; i < cluster->count; i++) {
         used += snprintf(yaml + used, sizeof yaml - (size_t)used,

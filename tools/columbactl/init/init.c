@@ -6,10 +6,12 @@
 #include <limits.h>
 #include <sodium.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/limits.h"
+#include "base/node_cores.h"
 #include "base/s3_address.h"
 #include "base/utf8.h"
 #include "tools/columbactl/init/init_folder.h"
@@ -33,6 +35,7 @@ struct init_options {
     char *port;
     char *replication;
     char *nodes_per_host;
+    char *cores;
     char *memory;
     char *backup_directory;
     char *s3_endpoint;
@@ -124,13 +127,18 @@ static enum tool_exit plan_check(struct tool *tool, const struct init_plan *plan
     return hosts_check(tool, plan);
 }
 
-static enum tool_exit memory_share(struct tool *tool, const char *text, struct init_plan *plan)
+static enum tool_exit memory_share(struct tool *tool, const struct init_options *options,
+                                   struct init_plan *plan)
 {
+    const char *text = options->memory;
     if (text == NULL) {
         return plan->nodes_per_host == 1
                    ? TOOL_DONE
-                   : tool_wrong(tool, "--nodes-per-host needs --memory, which a host's nodes "
-                                      "share; half of the host's memory is a good choice");
+                   : tool_wrong(tool,
+                                "%s needs --memory, which a host's nodes "
+                                "share; half of the host's memory is a good choice",
+                                options->nodes_per_host != NULL ? "--nodes-per-host"
+                                                                : "--cores of 8 or more");
     }
     char *unit;
     const uint64_t number = strtoull(text, &unit, 10);
@@ -199,13 +207,17 @@ static enum tool_exit plan_make(struct tool *tool, const struct init_options *op
                            .has_data_keys = options->keys != NULL && has_data_keys(options->keys),
                            .hosts = tool->arguments,
                            .host_count = hosts,
-                           .nodes_per_host = 1,
                            .replication = hosts < 3 ? hosts : 3,
                            .port = 7411,
                            .is_in_place = options->is_in_place != 0};
     if (plan->backup_directory == NULL && !plan->is_in_place) {
         plan->backup_directory = "/var/backups/columba";
     }
+    if (!number_read(tool, "--cores", options->cores, 1, NODES_PER_HOST_MAX * NODE_CORES_MAX,
+                     &plan->host_cores)) {
+        return TOOL_USAGE;
+    }
+    plan->nodes_per_host = MAX(plan->host_cores / NODE_CORES_MAX, 1);
     if (!number_read(tool, "--port", options->port, PORT_MIN, PORT_MAX, &plan->port) ||
         !number_read(tool, "--replication", options->replication, 1, REPLICAS_MAX,
                      &plan->replication) ||
@@ -217,7 +229,7 @@ static enum tool_exit plan_make(struct tool *tool, const struct init_options *op
     if (result == TOOL_DONE) {
         result = parts_add(tool, options, plan);
     }
-    return result == TOOL_DONE ? memory_share(tool, options->memory, plan) : result;
+    return result == TOOL_DONE ? memory_share(tool, options, plan) : result;
 }
 
 /* ---- the result ---- */
@@ -393,8 +405,11 @@ enum tool_exit init_run(struct tool *tool, int argc, const char **argv)
          "port of each host's first node (default 7411)", "N"},
         {"replication", 0, POPT_ARG_STRING, &options.replication, 0,
          "replicas, at most one per host (default 3, or the number of hosts if lower)", "N"},
+        {"cores", 0, POPT_ARG_STRING, &options.cores, 0,
+         "cores of each host, which then gets one node for every four", "N"},
         {"nodes-per-host", 0, POPT_ARG_STRING, &options.nodes_per_host, 0,
-         "nodes on each host, on consecutive ports (default 1); needs --memory", "N"},
+         "nodes on each host, on consecutive ports (default 1, or by --cores); needs --memory",
+         "N"},
         {"memory", 0, POPT_ARG_STRING, &options.memory, 0,
          "memory that a host's nodes share, in MiB or GiB", "SIZE"},
         {"backup-directory", 0, POPT_ARG_STRING, &options.backup_directory, 0,
@@ -448,6 +463,7 @@ enum tool_exit init_run(struct tool *tool, int argc, const char **argv)
     free(options.port);
     free(options.replication);
     free(options.nodes_per_host);
+    free(options.cores);
     free(options.memory);
     free(options.backup_directory);
     free(options.s3_endpoint);

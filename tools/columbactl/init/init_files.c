@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "base/node_cores.h"
 #include "tools/columbactl/init/init_part_start.h"
 
 /* So many hosts take turns at starting the hourly backup, so that it survives a host's failure. */
@@ -143,6 +144,10 @@ void init_config_print(FILE *out, const struct init_node *node)
     callees_print(out, &plan->parts);
     if (plan->node_memory_mib != 0) {
         fprintf(out, "memory_limit: %" PRIu64 "MiB\n", plan->node_memory_mib);
+    }
+    if (plan->host_cores != 0 && plan->nodes_per_host > 1) {
+        fprintf(out, "io_threads: %" PRIu64 "\n",
+                io_threads_for_cores(plan->host_cores / plan->nodes_per_host));
     }
     if (!plan->is_in_place) {
         fprintf(out, "http_listen: '127.0.0.1:%u'\n", plan->port - 1 - node->slot);

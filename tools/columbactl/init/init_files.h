@@ -21,6 +21,7 @@ struct init_plan {
     const char **hosts;
     unsigned host_count;
     unsigned nodes_per_host;
+    unsigned host_cores; /* 0: each node counts its host's */
     unsigned replication;
     unsigned port;            /* of each host's first node */
     uint64_t node_memory_mib; /* 0: the node decides */

@@ -60,7 +60,7 @@ static void only_background_readers_yield_the_cpu(void **state)
         const struct readers_options options = {&engine, 1, &done, is_background};
         struct read_job *job;
         assert_int_equal(readers_start(&readers, &options), COLUMBA_OK);
-        assert_int_equal(readers_submit(&readers, 1, &query), COLUMBA_OK);
+        assert_int_equal(readers_submit(&readers, 1, &query, TIER_ALL), COLUMBA_OK);
         readers_wake(&readers);
         UNTIL((job = readers_take_done(&readers)) != NULL);
         read_job_free(job);
@@ -86,9 +86,9 @@ static void readers_answer_in_order_and_wait_while_much_is_not_taken(void **stat
     assert_int_equal(readers_start(&readers, &(struct readers_options){&engine, 1, &done, false}),
                      COLUMBA_OK);
     fault_set("malloc", 1, ENOMEM);
-    assert_int_equal(readers_submit(&readers, 1, &query), ERR_NO_MEMORY);
+    assert_int_equal(readers_submit(&readers, 1, &query, TIER_ALL), ERR_NO_MEMORY);
     for (key = 1; key <= READS; key++) {
-        assert_int_equal(readers_submit(&readers, UINT64_MAX - key, &query), COLUMBA_OK);
+        assert_int_equal(readers_submit(&readers, UINT64_MAX - key, &query, TIER_ALL), COLUMBA_OK);
         readers_wake(&readers);
     }
     UNTIL(reads_begun > READERS_FINISHED_BYTES / MIB);
@@ -381,7 +381,7 @@ static void readers_that_are_stopped_let_go_of_what_is_read_and_of_what_is_not(v
     assert_int_equal(readers_start(&readers, &(struct readers_options){&engine, 1, &done, false}),
                      COLUMBA_OK);
     for (unsigned i = 0; i < READS; i++) {
-        assert_int_equal(readers_submit(&readers, i, &query), COLUMBA_OK);
+        assert_int_equal(readers_submit(&readers, i, &query, TIER_ALL), COLUMBA_OK);
         readers_wake(&readers);
     }
     UNTIL(reads_begun >= 2);

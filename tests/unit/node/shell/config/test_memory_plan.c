@@ -8,6 +8,8 @@
 
 #include <cmocka.h>
 
+#include "base/node_cores.h"
+#include "node/shell/config/machine_cores.h"
 #include "node/shell/config/machine_memory.h"
 #include "node/shell/config/memory_plan.h"
 
@@ -79,12 +81,20 @@ static const char *const tree[][2] = {
     {"slice/memory.max", "3000\n"},
     {"slice/a", NULL},
     {"slice/a/memory.max", "max\n"},
+    {"slice/a/cpu.max", "max 100000\n"},
+    {"slice/cpu.max", "350000 100000\n"},
     {"slice/b", NULL},
+    {"slice/b/cpu.max", "100000 50000\n"},
     {"slice/b/memory.high", "2000\n"},
     {"memory", NULL},
     {"memory/memory.limit_in_bytes", "1000\n"},
     {"cpu,memory", NULL},
     {"cpu,memory/memory.limit_in_bytes", "500\n"},
+    {"cpu,memory/cpu.cfs_quota_us", "500000\n"},
+    {"cpu,memory/cpu.cfs_period_us", "100000\n"},
+    {"cpu", NULL},
+    {"cpu/cpu.cfs_quota_us", "-1\n"},
+    {"cpu/cpu.cfs_period_us", "100000\n"},
     {"v1_shared", "4:cpu,memory:/\n"},
     {"v1_linked", "4:memory,pids:/\n"},
     {"v1_named", "4:name=memory:/a:memory:\n"},
@@ -117,6 +127,10 @@ static void the_lowest_cgroup_limit_counts(void **state)
     assert_int_equal(cgroup_memory_bytes("v1_named", root), UINT64_MAX);
     assert_int_equal(cgroup_memory_bytes("unlimited", root), UINT64_MAX);
     assert_int_equal(cgroup_memory_bytes("missing", root), UINT64_MAX);
+    assert_int_equal(cgroup_cores("by_parent", root), 3);
+    assert_int_equal(cgroup_cores("by_high", root), 2);
+    assert_int_equal(cgroup_cores("v1_shared", root), 5);
+    assert_int_equal(cgroup_cores("v1_container", root), UINT64_MAX);
     for (size_t i = count; i-- > 0;) {
         assert_int_equal(remove(tree[i][0]), 0);
     }
@@ -148,6 +162,15 @@ static void open_tables_grow_with_memory_and_leave_room_for_clients(void **state
     config_clear(&config);
 }
 
+static void io_threads_follow_the_cores_up_to_four(void **state)
+{
+    (void)state;
+    static const uint64_t threads[] = {0, 0, 0, 1, 2, 2};
+    for (uint64_t cores = 0; cores < sizeof threads / sizeof *threads; cores++) {
+        assert_int_equal(io_threads_for_cores(cores), threads[cores]);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -157,6 +180,7 @@ int main(void)
         cmocka_unit_test(explicit_sizes_are_kept_and_raise_the_ceiling),
         cmocka_unit_test(waiting_requests_count_towards_the_ceiling),
         cmocka_unit_test(open_tables_grow_with_memory_and_leave_room_for_clients),
+        cmocka_unit_test(io_threads_follow_the_cores_up_to_four),
         cmocka_unit_test(the_lowest_cgroup_limit_counts),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
