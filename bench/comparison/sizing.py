@@ -14,8 +14,9 @@ from .upkeep_results import Result
 PAGE = ROOT / "docs/reference/sizing.md"
 CPU_USE = 0.5
 DISK_USE = 0.5
-# One thread runs a node's requests. At CPU_USE, two cores never ask more of it than one can give.
-USABLE_CORES_MAX = 2
+# With I/O threads, the core's thread does at most half of the work. At CPU_USE, four cores never
+# ask more of it than one can give.
+USABLE_CORES_MAX = 4
 RING_NODES_MAX = 1024
 # Beyond this size, each doubling of a node's store rewrites every message once more.
 LEVEL0_BYTES = 4 * 2**30
@@ -216,12 +217,13 @@ def estimate(demand: Demand, costs: Costs, upkeep: list[Result]) -> str:
 
 
 def large_plan(costs: Costs, upkeep: list[Result]) -> str:
-    demand = Demand(100e9)
+    demand = Demand(100e9, node_cores=USABLE_CORES_MAX)
     node_bytes_max, limit = rates_for(demand, upkeep).largest_node(demand.recovery_hours * 3600)
     size = size_for(demand, costs, node_bytes_max)
     return (
         f"For 100 billion messages a day, kept for {demand.retention_days:g} days, "
-        f"`cluster-scripts/sizing 100e9` calculates {metric(size.stored_bytes, 'B')} "
+        f"`cluster-scripts/sizing 100e9 --node-cores {demand.node_cores}` calculates "
+        f"{metric(size.stored_bytes, 'B')} "
         f"on {size.nodes:,} nodes. CPU needs {size.nodes_for_cpu:,} of them. "
         f"Upkeep needs {math.ceil(size.stored_bytes / node_bytes_max):,}, limited by {limit}."
     )
