@@ -1,9 +1,11 @@
-"""The chat scenario, which is the same for every contender."""
+"""The scenarios `chat` and `quota`, which are the same for every contender."""
 
+import contextlib
 import math
 import time
 from collections.abc import Callable
 
+from . import quota
 from .cluster import NODES, Cluster, Phase, Plan, cpu_us
 from .results import Note, is_timely
 from .stores import Evictor, large_files
@@ -57,32 +59,44 @@ def maximum(cluster: Cluster, plan: Plan, warmup_s: float) -> Phase:
     return phase
 
 
-def measure(cluster: Cluster, plan: Plan, note: Note) -> None:
+def connecting_s(plan: Plan) -> float:
+    """Each load opens new connections, whose first requests are slow."""
+    return min(2, plan.seconds / 2)
+
+
+def try_rates(cluster: Cluster, plan: Plan, note: Note, peak: Phase) -> float:
+    """Returns the number of requests made."""
     probes: list[Phase] = []
-    # Each load opens new connections, whose first requests are slow.
-    warmup_s = min(2, plan.seconds / 2)
 
     def passes(rate: int) -> bool:
-        probes.append(cluster.chat(plan, plan.seconds, warmup_s, rate))
+        probes.append(cluster.chat(plan, plan.seconds, connecting_s(plan), rate))
         note(f"rate_{rate}", probes[-1])
         return is_timely(probes[-1])
 
+    for rate in plan.rates:
+        passes(rate)
+    if not plan.rates:
+        search(passes, max(1, peak["ops_per_s"]), plan.probes)
+    timely = filter(is_timely, probes)
+    note("timely", max(timely, key=lambda each: each["ops_per_s"], default={"ops_per_s": 0}))
+    return sum(each["ops"] for each in probes)
+
+
+def measure(cluster: Cluster, plan: Plan, note: Note, has_quotas: bool = False) -> None:
+    """Quotas begin after the warm-up. Their stalls would decide latency, so no rates are tried."""
     stored = sum(large_files(cluster.folder).values())
     with Evictor(cluster.folder, plan.evict) as evictor:
-        warmed = cluster.warm_up(plan)
-        peak = maximum(cluster, plan, warmup_s)
-        note("sustained", peak)
-        for rate in plan.rates:
-            passes(rate)
-        if not plan.rates:
-            search(passes, max(1, peak["ops_per_s"]), plan.probes)
-        timely = filter(is_timely, probes)
-        note("timely", max(timely, key=lambda each: each["ops_per_s"], default={"ops_per_s": 0}))
-        start = time.monotonic()
-        cluster.finish(plan)
-        finish_s = time.monotonic() - start
+        others = cluster.warm_up(plan)
+        with quota.equal_shares(cluster) if has_quotas else contextlib.nullcontext():
+            peak = maximum(cluster, plan, connecting_s(plan))
+            note("sustained", peak)
+            if not has_quotas:
+                others += try_rates(cluster, plan, note, peak)
+            start = time.monotonic()
+            cluster.finish(plan)
+            finish_s = time.monotonic() - start
     # Every request of the turn has left work behind, so each bears an equal share of it.
-    share = peak["ops"] / max(1, warmed + peak["ops"] + sum(each["ops"] for each in probes))
+    share = peak["ops"] / max(1, others + peak["ops"])
     finished = {
         "ops_per_s": peak["ops"] / (peak["seconds"] + share * finish_s),
         "errors": peak["errors"],

@@ -28,6 +28,9 @@ CHAT = [
     Row("chat", "CPU per request on all servers, µs", "sustained", CPU),
     Row("chat", "CPU per request on the busiest server, µs", "sustained", "busiest_cpu_us_per_op"),
 ]
+QUOTA = [
+    row._replace(scenario="quota", title=row.title.replace("/s", "/s with quotas")) for row in CHAT
+]
 CHAT_DETAILS = [
     Row("chat", "Requests/s with p99 under 100 ms", "timely"),
     Row("chat", "Prepared data per node, MB", "finished", "stored_bytes", 1e6),
@@ -199,6 +202,7 @@ def notes(turns: list[Turn]) -> Iterator[str]:
 def comparison(turns: list[Turn]) -> str:
     parts = (
         figures(CHAT + CHAT_DETAILS, turns),
+        figures(QUOTA, turns),
         figures(ROWS, turns),
         figures(UNIFORM, turns),
         incidents(turns),

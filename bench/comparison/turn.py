@@ -12,7 +12,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import NamedTuple
 
-from . import chat, operations, results, rows, steady
+from . import chat, operations, quota, results, rows, steady
 from .cassandra import Cassandra
 from .cluster import Phase, Plan
 from .columba import Build
@@ -22,7 +22,7 @@ from .postgresql import PostgreSQL
 from .results import Note, Turn
 from .scenarios import SCENARIOS
 
-NAMES = ("chat", "rows", "steady", *SCENARIOS, "operations")
+NAMES = ("chat", "quota", "rows", "steady", *SCENARIOS, "operations")
 SHOWN = ("ops_per_s", "p99_us", "node_cpu_us_per_op", "errors", "finish_s", "restart_s")
 System = Build | Cassandra | PostgreSQL
 
@@ -58,17 +58,23 @@ def workload(name: str, plan: Plan) -> str:
         return f"timed commands run for {plan.seconds:g} s"
     cache = f"evicted every {plan.evict} s" if plan.evict else "unlimited"
     rates = f"rates {plan.rates}" if plan.rates else f"at least {plan.probes} rates"
+    rest = (
+        f" with {quota.cores():g} cores for each server and for the generator"
+        if name == "quota"
+        else f", {rates} for {plan.seconds:g} s each"
+    )
     return (
         f"{plan.conversations:,} conversations, {plan.devices:,} devices, a cache budget of "
         f"{plan.memory} MiB, page cache {cache}; {plan.warmup:g} s of warm-up, "
-        f"{plan.sustain:g} s at the maximum, {rates} for {plan.seconds:g} s each"
+        f"{plan.sustain:g} s at the maximum{rest}"
     )
 
 
 def entrants(name: str, contenders: list[Contender]) -> list[Contender]:
     builds = [each for each in contenders if isinstance(each.system, Build)]
     wide = [each for each in contenders if not isinstance(each.system, PostgreSQL)]
-    return {"chat": contenders, "rows": wide, "operations": builds[:1]}.get(name, builds)
+    others = {"chat": contenders, "quota": contenders, "rows": wide, "operations": builds[:1]}
+    return others.get(name, builds)
 
 
 def schedule(names: list[str], contenders: list[Contender]) -> Iterator[tuple[str, int, Contender]]:
@@ -81,7 +87,7 @@ def schedule(names: list[str], contenders: list[Contender]) -> Iterator[tuple[st
 
 
 def prepare(name: str, system: System, plan: Plan) -> None:
-    if name == "chat":
+    if name in ("chat", "quota"):
         system.chat_store(plan)
     elif name == "rows":
         assert not isinstance(system, PostgreSQL)
@@ -92,10 +98,10 @@ def prepare(name: str, system: System, plan: Plan) -> None:
 
 
 def play(system: System, plan: Plan, turn: Turn, note: Note) -> None:
-    if turn.scenario == "chat":
+    if turn.scenario in ("chat", "quota"):
         with system.start_chat(plan) as cluster:
             turn.build = cluster.describe()
-            chat.measure(cluster, plan, note)
+            chat.measure(cluster, plan, note, has_quotas=turn.scenario == "quota")
         return
     if turn.scenario == "rows":
         assert not isinstance(system, PostgreSQL)
