@@ -10,9 +10,7 @@
 #include "ring/document.h"
 #include "ring/placement.h"
 
-/* Its rows are still in the CPU's cache when they are compressed. */
-#define BATCH_BYTES (256u * KIB)
-#define ERASED_ROW_MAX_BYTES (4u * MIB)
+#define BATCH_BYTES (4u * MIB)
 /* How far it is, is told so often. */
 #define TOLD_BYTES (UINT64_C(1) << 30)
 
@@ -108,7 +106,7 @@ enum columba_error restore_target_merge(struct restore_target *target,
                                     .end = key_slice(&end),
                                     .visit = row_restore,
                                     .context = target};
-    arena_init(&target->erased_row, memory_system(), ERASED_ROW_MAX_BYTES);
+    arena_init(&target->erased_row, memory_system(), BATCH_BYTES);
     enum columba_error error = union_run(memory_system(), &scan);
     arena_clear(&target->erased_row);
     return error == COLUMBA_OK ? target->error : error;

@@ -536,6 +536,7 @@ void connections_resume(struct node *node)
             continue;
         }
         while (!list_is_empty(&connection->answered)) {
+            /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): it is unlinked before it is freed */
             held_go_on(connection, container_of(connection->answered.next, struct held, link));
         }
         list_remove(&connection->resumable);
