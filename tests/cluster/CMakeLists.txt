@@ -30,7 +30,7 @@ endfunction()
 # The thread sanitizer's build has no RocksDB, which the others need.
 if(NOT COLUMBA_ROCKSDB)
     columba_cluster_test(io_threads ARGUMENTS memory LABELS threads)
-    add_dependencies(threads_tests columbad columba_cli columbactl columba-bench)
+    add_dependencies(threads_tests columbad columba_cli columbactl)
     return()
 endif()
 columba_cluster_test(io_threads ARGUMENTS rocksdb)
