@@ -7,6 +7,7 @@
 
 #include "base/assert.h"
 #include "base/list.h"
+#include "base/s3_address.h"
 #include "node/shell/backup/manifest.h"
 #include "node/shell/os/path.h"
 #include "node/store/files/store_files.h"
@@ -41,7 +42,7 @@ static bool header_read(struct part_tables *tables, struct part_table *table)
     char path[PATH_MAX];
     uint8_t begin[FILE_HEADER_BYTES + 1];
     const size_t size = MIN(sizeof begin, table->bytes);
-    const struct read_file file = {table->id, path, table->bytes};
+    const struct read_file file = {table->id, path, table->bytes, !path_is_s3(tables->folder)};
     path_print(path, "%s/files/%s", tables->folder, table->hash);
     if (!size_check(tables, &file)) {
         return false;
@@ -86,7 +87,7 @@ static bool table_read(struct external_tables *external, size_t index, uint64_t 
     struct part_tables *tables = container_of(external, struct part_tables, external);
     const struct part_table *table = &tables->all[index];
     COLUMBA_ASSERT(table->is_open);
-    const struct read_file file = {table->id, path, table->bytes};
+    const struct read_file file = {table->id, path, table->bytes, !path_is_s3(tables->folder)};
     path_print(path, "%s/files/%s", tables->folder, table->hash);
     pthread_mutex_lock(&tables->reader->mutex);
     tables->last_read = index;

@@ -9,6 +9,8 @@
 
 /* An object store takes longer to send this much than to begin its response. */
 #define WINDOW_MAX_BYTES ((size_t)8 * MIB)
+/* The kernel reads ahead in a file, so the window need only stay in the CPU's cache. */
+#define LOCAL_WINDOW_MAX_BYTES ((size_t)128 * KIB)
 /* A quarter of the least memory_limit. */
 #define HELD_MAX_BYTES ((size_t)64 * MIB)
 
@@ -83,7 +85,7 @@ static struct read_window *window_get(struct read_ahead *reader, const struct re
         window_clear(reader, window);
     }
     size = MAX(size, (offset - sequence_begin) / 2);
-    size = MIN(size, WINDOW_MAX_BYTES);
+    size = MIN(size, file->is_local ? LOCAL_WINDOW_MAX_BYTES : WINDOW_MAX_BYTES);
     size = MIN(size, file->bytes - offset);
     COLUMBA_ASSERT(size > 0);
     window = window_reserve(reader, size);

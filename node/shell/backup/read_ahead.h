@@ -36,6 +36,7 @@ struct read_file {
     uint64_t id;
     const char *path;
     uint64_t bytes;
+    bool is_local; /* not in an object store */
 };
 
 void read_ahead_init(struct read_ahead *reader, const struct config *config);

@@ -1,5 +1,6 @@
 #include "node/store/rocksdb/rocksdb_ingest.h"
 
+#include <fcntl.h>
 #include <stdio.h>
 #include <unistd.h>
 
@@ -83,7 +84,13 @@ static char *table_link(struct rocksdb_ingest *ingest)
     const char *const path = ingest->path;
     rocksdb_ingestexternalfileoptions_t *options = rocksdb_ingestexternalfileoptions_create();
     rocksdb_ingestexternalfileoptions_set_move_files(options, 1);
+    const int table = open(path, O_RDONLY | O_CLOEXEC);
     rocksdb_ingest_external_file(ingest->database, &path, 1, options, &errptr);
+    if (table >= 0) {
+        /* RocksDB has its checksum now, and the next table can use the same pages. */
+        (void)posix_fadvise(table, 0, 0, POSIX_FADV_DONTNEED);
+        close(table);
+    }
     rocksdb_ingestexternalfileoptions_destroy(options);
     return errptr;
 }
