@@ -2,6 +2,7 @@
 #include "base/assert.h"
 #include "node/core/core.h"
 #include "node/core/state.h"
+#include "ring/node_set.h"
 
 void core_settle(struct core *core)
 {
@@ -18,19 +19,31 @@ void core_settle(struct core *core)
     }
 }
 
+/* A node that is down is waited for if its ranges move. One whose disk is full is not, because the
+ * change may be what makes room. Hints that nobody waits for are kept. */
+static bool hints_are_awaited(const struct core *core, uint16_t node)
+{
+    const struct topology *topology = core->cluster.topology;
+    const struct peer *peer = &core->cluster.peers[node];
+    if (peer->position == POSITION_NONE || topology->nodes[peer->position].state != MEMBER_NORMAL ||
+        (topology->is_changing && core->hints.targets[node].is_full)) {
+        return false;
+    }
+    if (peer->state != PEER_DOWN) {
+        return true;
+    }
+    const struct node_set affected = node_set_affected(topology);
+    return node_set_has(&affected, peer->position);
+}
+
 /* Somebody who stays lacks something from before that others have: that it has missed it is known
- * only here. While ranges move whoever is away is waited for, too; but not one whose disk is full,
- * for the change may be what makes room. Its hints are kept. */
+ * only here. */
 static bool is_hinted(const struct core *core)
 {
     for (uint16_t node = 0; node < core->hints.target_count; node++) {
-        const struct peer *peer = &core->cluster.peers[node];
         const struct hinted *kept = &core->hints.targets[node].kept;
-        bool stays = peer->position != POSITION_NONE &&
-                     core->cluster.topology->nodes[peer->position].state == MEMBER_NORMAL &&
-                     (core->cluster.topology->is_changing ? !core->hints.targets[node].is_full
-                                                          : peer->state != PEER_DOWN);
-        if (stays && kept->messages > 0 && kept->since_ms <= core->settle_ms) {
+        if (kept->messages > 0 && kept->since_ms <= core->settle_ms &&
+            hints_are_awaited(core, node)) {
             return true;
         }
     }

@@ -106,7 +106,9 @@ bool ring_awaits(const struct node *node, const struct member_view *views, char 
         snprintf(out_text, size, "%s has paused its hints: run `columbactl hints resume`", name);
     } else if (node->topology->is_changing) {
         snprintf(out_text, size,
-                 "%s has not finished streaming, or other nodes still need data from it", name);
+                 "%s has not finished streaming or delivering its hints, or other nodes still need "
+                 "data from it",
+                 name);
     } else if (awaited->state == MEMBER_PARTING && !awaited->goes_on) {
         snprintf(out_text, size, "%s has handed over its data and is finishing its requests", name);
     } else {
