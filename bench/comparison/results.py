@@ -61,8 +61,9 @@ def load(path: Path) -> list[Turn]:
         if not turns or not all(map(is_valid, turns)):
             raise ValueError("it has no turn, or a field is missing or invalid")
     except (ValueError, TypeError, AttributeError) as error:
+        cause = error if isinstance(error, ValueError) else "it has other fields"
         raise Failure(
-            f"{path} is not a results file of cluster-scripts/compare: {error}"
+            f"{path} is not a results file of cluster-scripts/compare: {cause}"
         ) from error
     return turns
 

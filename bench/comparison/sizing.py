@@ -115,6 +115,10 @@ def costs_of(turns: list[Turn]) -> Costs:
     return costs
 
 
+def row_overhead_bytes(costs: Costs) -> float:
+    return max(0, costs.table_bytes - BODY_BYTES)
+
+
 def size_for(demand: Demand, costs: Costs, node_bytes_max: float = math.inf) -> Size:
     sends = demand.messages_per_day / 86400 * demand.peak_factor
     pages = sends * demand.pages_per_message
@@ -122,7 +126,7 @@ def size_for(demand: Demand, costs: Costs, node_bytes_max: float = math.inf) -> 
     weight = max(1, demand.body_bytes / BODY_BYTES)
     send_units = sends * weight * max(1, demand.replication / NODES)
     page_units = pages * weight * max(1, (demand.replication // 2 + 1) / (NODES // 2 + 1))
-    row_bytes = demand.body_bytes + max(0, costs.table_bytes - BODY_BYTES)
+    row_bytes = demand.body_bytes + row_overhead_bytes(costs)
     stored = demand.messages_per_day * demand.retention_days * demand.replication * row_bytes
     for_disk = math.ceil(stored / DISK_USE / (demand.node_disk_tb * 1e12))
     for_data = max(for_disk, math.ceil(stored / node_bytes_max), demand.replication)
@@ -158,14 +162,18 @@ def size_for(demand: Demand, costs: Costs, node_bytes_max: float = math.inf) -> 
     )
 
 
-def rates_for(demand: Demand, upkeep: list[Result]) -> upkeep_model.Rates:
+def rates_for(demand: Demand, costs: Costs, upkeep: list[Result]) -> upkeep_model.Rates:
     return upkeep_model.rates_of(
-        upkeep, demand.body_bytes, demand.replication, demand.backup_mb_per_s * 1e6
+        upkeep,
+        demand.body_bytes,
+        row_overhead_bytes(costs),
+        demand.replication,
+        demand.backup_mb_per_s * 1e6,
     )
 
 
 def estimate(demand: Demand, costs: Costs, upkeep: list[Result]) -> str:
-    rates = rates_for(demand, upkeep)
+    rates = rates_for(demand, costs, upkeep)
     node_bytes_max, limit = rates.largest_node(demand.recovery_hours * 3600)
     size = size_for(demand, costs, node_bytes_max)
     node_bytes = size.stored_bytes / size.nodes
@@ -173,7 +181,7 @@ def estimate(demand: Demand, costs: Costs, upkeep: list[Result]) -> str:
     def shared(total: float, unit: str) -> str:
         return f"{metric(total, unit)}; {metric(total / size.nodes, unit)} per node"
 
-    measured = ["Data on the node that was measured", metric(costs.measured_store_bytes, "B")]
+    measured = ["Data on the node whose sends were measured", metric(costs.measured_store_bytes, "B")]
     rows = [
         [
             "Messages",
@@ -184,7 +192,7 @@ def estimate(demand: Demand, costs: Costs, upkeep: list[Result]) -> str:
             f"Peak, at {demand.peak_factor:g} × the mean",
             f"{figure(size.sends_per_s)} sends/s and {figure(size.pages_per_s)} pages/s",
         ],
-        ["Rewrites of a message beyond the measured ones", f"{size.rewrites}"],
+        ["Compactions of a message, beyond those of the measured node", f"{size.rewrites}"],
         ["Frames for a send", figure(size.frames)],
         ["Busy cores at the peak", figure(size.busy_cores)],
         ["Stored data", shared(size.stored_bytes, "B")],
@@ -218,7 +226,8 @@ def estimate(demand: Demand, costs: Costs, upkeep: list[Result]) -> str:
 
 def large_plan(costs: Costs, upkeep: list[Result]) -> str:
     demand = Demand(100e9, node_cores=USABLE_CORES_MAX)
-    node_bytes_max, limit = rates_for(demand, upkeep).largest_node(demand.recovery_hours * 3600)
+    rates = rates_for(demand, costs, upkeep)
+    node_bytes_max, limit = rates.largest_node(demand.recovery_hours * 3600)
     size = size_for(demand, costs, node_bytes_max)
     return (
         f"For 100 billion messages a day, kept for {demand.retention_days:g} days, "

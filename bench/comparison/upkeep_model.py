@@ -52,14 +52,19 @@ def closest(results: list[Result], body_bytes: float, task: str, scenario: str) 
 
 
 def rates_of(
-    results: list[Result], body_bytes: float, replication: int, backup_bytes_per_s: float
+    results: list[Result],
+    body_bytes: float,
+    row_overhead_bytes: float,
+    replication: int,
+    backup_bytes_per_s: float,
 ) -> Rates:
     def rate(result: Result, cpu_share: float = 1) -> float:
         """A node has one core for its core's thread, and one for all other threads."""
         cpu_s = max(result.core_cpu_s, result.other_cpu_s)
         seconds = cpu_s / cpu_share if cpu_s else result.seconds  # older results have no CPU time
         # Smaller bodies mean more rows in the same bytes.
-        return seconds / result.stored_bytes * max(1, result.body_bytes / body_bytes)
+        rows = (result.body_bytes + row_overhead_bytes) / (body_bytes + row_overhead_bytes)
+        return seconds / result.stored_bytes * max(1, rows)
 
     scrub = closest(results, body_bytes, "scrub", "scrub")
     restore = closest(results, body_bytes, "restore", "backup")
