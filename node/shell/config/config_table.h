@@ -147,7 +147,7 @@
       "Threads for reads that have to wait for the disk. Repair, streaming and cleanup have up to " \
       "four more, at a lower priority.")                                                            \
     X(NUMBER, io_threads, "io_threads", "auto", 0, 8, "",                                           \
-      "Threads that read, write and encrypt the connections. With them, a busy node also leaves its reads from memory to `reader_threads`, and uses about four cores instead of two. auto: 0 on up to two cores, 1 on three, and 2 on more. The cores are those that the process and its cgroup may use, or the number in the environment variable COLUMBA_CPU_CORES.") \
+      "Threads that read, write and encrypt the connections. With them, a node can use about four cores instead of two. While it is busy, `reader_threads` then also do the reads that memory can serve. auto: 0 on up to two cores, 1 on three, and 2 on more. The cores are those that the process and its cgroup may use, or the number in the environment variable COLUMBA_CPU_CORES.") \
     X(DURATION, erasure_delay_ms, "erasure_delay", "1h", 0, 30 * CONFIG_DAY_MS, "",                 \
       "How long the oldest background erasure waits for others, before one sweep serves them all. Each sweep reads all data of their keyspaces, so raise it on large nodes. The shortest delay of any node applies.") \
     X(NUMBER, fanout_members_max, "fanout_members_max", "1024", 1, FANOUT_GROUP_MAX, "",            \

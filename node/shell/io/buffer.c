@@ -1,4 +1,4 @@
-#include "node/shell/net/buffer.h"
+#include "node/shell/io/buffer.h"
 
 #include <stdbool.h>
 #include <stdlib.h>

@@ -9,7 +9,7 @@
 #define COLUMBA_NODE_SHELL_IO_JOB_H
 
 #include "base/list.h"
-#include "node/shell/net/sealing.h"
+#include "node/shell/io/sealing.h"
 
 #define IO_READ_MAX_BYTES (UINT64_C(256) * KIB)
 /* A thread reads no more while the core has not freed this much of what it has read. */

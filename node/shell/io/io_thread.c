@@ -1,4 +1,4 @@
-#include "node/shell/net/io_thread.h"
+#include "node/shell/io/io_thread.h"
 
 #include <errno.h>
 #include <sched.h>

@@ -4,7 +4,7 @@
 
 #include <pthread.h>
 
-#include "node/shell/net/io_job.h"
+#include "node/shell/io/io_job.h"
 #include "node/shell/os/wakeup.h"
 
 struct io_thread {

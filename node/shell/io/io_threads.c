@@ -1,9 +1,9 @@
-#include "node/shell/net/io_threads.h"
+#include "node/shell/io/io_threads.h"
 
 #include <stdlib.h>
 
 #include "base/assert.h"
-#include "node/shell/net/io_thread.h"
+#include "node/shell/io/io_thread.h"
 
 enum columba_error io_threads_start(struct io_threads *threads, unsigned count, uv_loop_t *loop,
                                     void (*woken)(void *context), void *context)

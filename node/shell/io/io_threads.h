@@ -12,7 +12,7 @@
 #define COLUMBA_NODE_SHELL_IO_THREADS_H
 
 #include "base/error.h"
-#include "node/shell/net/io_job.h"
+#include "node/shell/io/io_job.h"
 #include "node/shell/os/wakeup.h"
 
 #define IO_THREAD_OPEN_FILES 2U

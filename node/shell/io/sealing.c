@@ -1,4 +1,4 @@
-#include "node/shell/net/sealing.h"
+#include "node/shell/io/sealing.h"
 
 #include <string.h>
 

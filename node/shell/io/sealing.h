@@ -5,7 +5,7 @@
 #ifndef COLUMBA_NODE_SHELL_SEALING_H
 #define COLUMBA_NODE_SHELL_SEALING_H
 
-#include "node/shell/net/buffer.h"
+#include "node/shell/io/buffer.h"
 #include "trust/channel.h"
 
 struct unsealed {

@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "node/shell/net/buffer.h"
+#include "node/shell/io/buffer.h"
 
 static struct buffer_pool pool;
 

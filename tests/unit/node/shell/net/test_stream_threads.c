@@ -15,7 +15,7 @@
 
 #define ENDS 48U
 #define LARGE_BYTES ((size_t)200 * KIB)
-#define STEPS_MAX 200000U
+#define STEPS_MAX 100000U
 
 #define UNTIL(condition)                                                                           \
     for (unsigned steps = 0; !(condition); steps++) {                                              \
