@@ -181,7 +181,7 @@ def estimate(demand: Demand, costs: Costs, upkeep: list[Result]) -> str:
     def shared(total: float, unit: str) -> str:
         return f"{metric(total, unit)}; {metric(total / size.nodes, unit)} per node"
 
-    measured = ["Data on the node whose sends were measured", metric(costs.measured_store_bytes, "B")]
+    measured = ["Data behind the measured cost of a send", metric(costs.measured_store_bytes, "B")]
     rows = [
         [
             "Messages",

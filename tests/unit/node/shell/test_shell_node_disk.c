@@ -108,6 +108,54 @@ static void readers_answer_in_order_and_wait_while_much_is_not_taken(void **stat
     wakeup_close(&done);
 }
 
+static char scans_seen[16];
+
+/* Only "b" is in memory. Notes each key, in capitals for a read that may wait for the disk. */
+static enum columba_error scan_noted(struct engine *engine, const struct engine_scan *scan)
+{
+    (void)engine;
+    const char key = (char)scan->begin.data[0];
+    scans_seen[strlen(scans_seen)] = (char)(scan->tier == TIER_ALL ? key - 'a' + 'A' : key);
+    return scan->tier == TIER_ALL || key == 'b' ? COLUMBA_OK : ERR_OVERLOADED;
+}
+
+static void reads_that_miss_in_the_pool_are_repeated_after_the_other_attempts(void **state)
+{
+    (void)state;
+    static struct readers readers;
+    struct engine engine = {.table = &(const struct engine_table){.scan = scan_noted}};
+    struct wakeup done;
+    assert_true(wakeup_open(&done));
+    assert_int_equal(readers_start(&readers, &(struct readers_options){&engine, 1, &done, false}),
+                     COLUMBA_OK);
+    /* As if much were not taken, so that the thread waits until all three are there. */
+    pthread_mutex_lock(&readers.mutex);
+    readers.finished_bytes = READERS_FINISHED_BYTES + 1;
+    pthread_mutex_unlock(&readers.mutex);
+    for (uint8_t key = 'a'; key <= 'c'; key++) {
+        const struct read_query query = {.space = SPACE_LOCAL,
+                                         .begin = slice_of(&key, 1),
+                                         .end = slice_of_text("z"),
+                                         .limit_rows = 1,
+                                         .limit_bytes = KIB};
+        assert_int_equal(readers_submit(&readers, key, &query, TIER_MEMORY), COLUMBA_OK);
+    }
+    pthread_mutex_lock(&readers.mutex);
+    readers.finished_bytes = 0;
+    pthread_mutex_unlock(&readers.mutex);
+    readers_wake(&readers);
+    for (const char *key = "bac"; *key != '\0'; key++) {
+        struct read_job *job;
+        UNTIL((job = readers_take_done(&readers)) != NULL);
+        assert_int_equal(job->read_id, *key);
+        assert_int_equal(job->result.error, COLUMBA_OK);
+        read_job_free(job);
+    }
+    readers_stop(&readers);
+    assert_string_equal(scans_seen, "abcAC");
+    wakeup_close(&done);
+}
+
 /* ---- room ---- */
 
 static void room_is_asked_for_twice_what_is_on_its_way_and_may_come_before_the_next_look(
@@ -480,6 +528,7 @@ int test_shell_node_disk(void)
     const struct CMUnitTest tests[] = {
         TEST(only_background_readers_yield_the_cpu),
         TEST(readers_answer_in_order_and_wait_while_much_is_not_taken),
+        TEST(reads_that_miss_in_the_pool_are_repeated_after_the_other_attempts),
         TEST(room_is_asked_for_twice_what_is_on_its_way_and_may_come_before_the_next_look),
         TEST(the_store_forgets_only_by_a_time_that_the_clock_has_proved),
         TEST(a_drain_waits_for_a_commit_that_no_request_waits_for),
