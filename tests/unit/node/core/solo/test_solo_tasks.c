@@ -310,10 +310,11 @@ static void who_is_missed_by_one_that_stays_has_not_settled(void **state)
         bool is_parting, is_up, is_later; /* the peer; its hint, than the version */
         bool has_settled;
     } cases[] = {
-        {"n2", false, true, false, false}, {"n2", false, false, false, false},
-        {"n2", false, true, true, true},   {"n1", false, true, false, true},
-        {"n0", true, true, false, false},  {"n0", true, false, false, true},
-        {"n0", true, true, true, true},
+        /* The peer, n1, gains the ranges of n0, and none of n2. */
+        {"n0", false, false, false, false}, {"n2", false, false, false, true},
+        {"n2", false, true, false, false},  {"n2", false, true, true, true},
+        {"n1", false, true, false, true},   {"n0", true, true, false, false},
+        {"n0", true, false, false, true},   {"n0", true, true, true, true},
     };
     for (size_t i = 0; i < COUNT_OF(cases); i++) {
         ring_open(3, 1);
