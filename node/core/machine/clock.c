@@ -54,6 +54,17 @@ uint64_t clock_stamp_fastest(struct core *core)
     return hlc_next(&core->hlc, core->unix_ms);
 }
 
+bool clock_is_behind(const struct core *core, uint64_t stamp)
+{
+    const uint64_t fastest_ms = fastest_clock_unix_ms(&core->fastest_clock, core->now_ms);
+    const uint64_t stamp_ms = hlc_unix_ms(stamp);
+    if (stamp_ms > core->unix_ms + CLOCK_WRONG_MS) {
+        return true;
+    }
+    return stamp_ms > core->unix_ms + CLOCK_ESTIMATE_MS &&
+           stamp_ms > fastest_ms + CLOCK_ESTIMATE_MS;
+}
+
 uint64_t clock_message_ms(const struct core *core)
 {
     uint64_t heard_ms = hlc_unix_ms(core->hlc.last);

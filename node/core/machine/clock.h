@@ -25,6 +25,10 @@ void clock_follow(struct core *core, const struct event *event);
 uint64_t clock_stamp_fastest(struct core *core);
 /* … and above what was seen, even where that came from a clock which is not followed. */
 uint64_t clock_stamp_above(struct core *core, uint64_t seen);
+/* How far the estimate of a peer's clock may lag: a frame's time on the way. */
+#define CLOCK_ESTIMATE_MS 100u
+/* Neither this node's clock nor the fastest one that it follows has reached `stamp`. */
+bool clock_is_behind(const struct core *core, uint64_t stamp);
 /* The Unix time by which messages are over. It follows every clock that this node heard of, so that
  * a reader who saw a message go does not see it again through another node. */
 uint64_t clock_message_ms(const struct core *core);

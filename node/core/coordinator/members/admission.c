@@ -1,11 +1,11 @@
 #include "node/core/coordinator/members/admission.h"
 
 #include "base/assert.h"
-#include "base/hlc.h"
 #include "node/core/coordinator/levels.h"
 #include "node/core/coordinator/members/member_row.h"
 #include "node/core/coordinator/members/members.h"
 #include "node/core/coordinator/read/read.h"
+#include "node/core/machine/clock.h"
 #include "node/core/state.h"
 #include "node/core/trace_steps.h"
 #include "proto/pair.h"
@@ -245,8 +245,7 @@ static void admission_loaded(struct core *core, struct op *op)
 static bool stamps_need_newest(const struct core *core, const struct admission *admission,
                                const struct members *members)
 {
-    return admission->wants == ADMIT_SENDING &&
-           hlc_unix_ms(members->version) > core->unix_ms + CLOCK_WRONG_MS;
+    return admission->wants == ADMIT_SENDING && clock_is_behind(core, members->version);
 }
 
 /* No replica checks the version of a typing event, a receipt or a read. Clients send those to a

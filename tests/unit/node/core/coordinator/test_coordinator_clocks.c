@@ -3,6 +3,7 @@
 
 #include "base/hlc.h"
 #include "node/core/coordinator/messages/pins.h"
+#include "node/core/machine/clock.h"
 #include "node/core/state.h"
 #include "proto/wide.h"
 #include "ring/topology.h"
@@ -104,7 +105,7 @@ static void members_of_a_clock_that_was_wrong_are_read_anew_for_each_message_and
     (void)state;
     club_begin();
     for (unsigned is_wrong = 0; is_wrong <= 1; is_wrong++) {
-        version_lead(is_wrong ? CLOCK_WRONG_MS + 100 : CLOCK_WRONG_MS - 100);
+        version_lead(is_wrong ? 2 * CLOCK_ESTIMATE_MS : CLOCK_ESTIMATE_MS / 2);
         done(N1, sending("club", "ann", "hello"));
         counts_reset();
         done(N1, sending("club", "ann", "hello"));
@@ -112,6 +113,38 @@ static void members_of_a_clock_that_was_wrong_are_read_anew_for_each_message_and
         assert_int_equal(world.reads_of[TABLE_CONTACT], 1); /* whom has the typist blocked? */
         assert_int_equal(world.sent[MESSAGE_READ], is_wrong + 1);
     }
+}
+
+static void a_version_that_the_fastest_clock_has_reached_is_taken_from_the_cache(void **state)
+{
+    (void)state;
+    club_begin();
+    n1_hears_a_clock(2 * SECOND);
+    done(N1, acting(ACT_ADD, "club", "", "cid"));
+    done(N1, sending("club", "ann", "hello"));
+    n1_hears_a_clock(2 * SECOND);
+    counts_reset();
+    done(N1, sending("club", "ann", "hello"));
+    assert_int_equal(world.sent[MESSAGE_READ], 0);
+}
+
+/* N2 has missed the addition, as a coordinator and as a replica, and the clock that made the
+ * version before it is gone. */
+static void a_new_member_reads_what_follows_while_versions_lead_by_seconds(void **state)
+{
+    (void)state;
+    club_begin();
+    version_lead(2 * SECOND);
+    done(N2, sending("club", "ann", "before"));
+    stage_hints(world.stage, N1, true, false);
+    isolate(N2, true);
+    done(N1, acting(ACT_ADD, "club", "", "cid"));
+    isolate(N2, false);
+    done(N2, sending("club", "ann", "after"));
+    stage_hints(world.stage, N1, false, false);
+    const struct message *read =
+        told(N1, REQUEST(HISTORY_READ, .history_read = {CLUB, .reader = user("cid")}));
+    assert_int_equal(read->history.row_count, 1);
 }
 
 static void the_heir_is_who_came_first_whatever_the_clocks_said(void **state)
@@ -408,6 +441,8 @@ int test_coordinator_clocks(void)
         WORLD_TEST(who_left_by_a_clock_that_was_ahead_sees_no_later_change),
         WORLD_TEST(
             members_of_a_clock_that_was_wrong_are_read_anew_for_each_message_and_for_nothing_else),
+        WORLD_TEST(a_version_that_the_fastest_clock_has_reached_is_taken_from_the_cache),
+        WORLD_TEST(a_new_member_reads_what_follows_while_versions_lead_by_seconds),
         WORLD_TEST(the_heir_is_who_came_first_whatever_the_clocks_said),
         WORLD_TEST(an_heir_who_is_found_afterwards_is_made_one_above_versions_that_lie_ahead),
         WORLD_TEST(
