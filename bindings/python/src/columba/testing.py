@@ -21,7 +21,8 @@ TIMEOUT = 60  # test machines are often overloaded
 
 def _free_port() -> int:
     with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
+        # Each node has a loopback address of its own, so the port must be free on all of them.
+        probe.bind(("", 0))
         return int(probe.getsockname()[1])
 
 
