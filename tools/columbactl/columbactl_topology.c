@@ -221,7 +221,7 @@ void show_topology(const json_t *answer)
     replication_show(answer);
     nodes_show(answer);
     if (waits_for != NULL) {
-        printf("Waiting: %s\n", waits_for);
+        printf("Queued: %s\n", waits_for);
     }
 }
 

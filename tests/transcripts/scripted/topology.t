@@ -19,7 +19,7 @@ The ring, its changes, and keyspaces.
   f    f:7411  leaving handing over its ranges
   g    g:7411  moving  streaming or cleaning up
   h    h:7411  normal  done
-  Waiting: a is away
+  Queued: a is away
   $ answers '{history:[{version:2, unix_ms:1700000000000, text:"b joins"}, {version:3, unix_ms:1700000061000, text:"b is in"}]}'
   $ ctl topology history; answers '{history:[]}'; ctl topology history
   ? topology history
