@@ -38,6 +38,7 @@ class Record:
     intact: int = 0
     missing: int = 0
     is_complete: bool = False
+    commit: str = ""
 
 
 def usage(nodes: Nodes) -> Phase:
@@ -100,7 +101,7 @@ class Soak:
             phase = self.chat("--rate", self.record.rate, "--ledger", self.ledger(number))
             if reading:
                 reading.result()
-        phase = {key: phase[key] for key in ("ops", "errors", "p99_us")}
+        phase = {key: phase[key] for key in ("ops", "errors", "p99_us", "delivered_p99_us")}
         phase |= {"at_s": round(self.now(), 1)} | usage(self.nodes)
         self.record.windows.append(phase)
         say(", ".join(f"{key} {figure(value)}" for key, value in phase.items()))
