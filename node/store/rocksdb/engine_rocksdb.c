@@ -442,7 +442,7 @@ static void level0_tick(struct rocksdb_engine *rocksdb)
     if (atomic_load(&rocksdb->compactions_asked) > 0 || rocksdb->is_behind) {
         return;
     }
-    level0_merge_tick(&rocksdb->level0_merge, atomic_load(&rocksdb->reader.misses),
+    level0_merge_tick(&rocksdb->level0_merge, atomic_load(&rocksdb->reader.seeks),
                       merge_room_bytes(rocksdb));
 }
 

@@ -88,21 +88,14 @@ static void read_begin(struct rocksdb_reader *reader, enum engine_tier tier)
     }
 }
 
-static enum columba_error read_end(struct rocksdb_reader *reader, enum engine_space space,
-                                   enum columba_error error)
+static enum columba_error read_end(struct rocksdb_reader *reader, enum columba_error error)
 {
     rocksdb_merge_watch(NULL);
     const uint64_t blocks = rocksdb_blocks_read_take();
     if (blocks > 0) {
         atomic_fetch_add_explicit(&reader->blocks_read, blocks, memory_order_relaxed);
     }
-    if (!rocksdb_prefetch_end()) {
-        return error;
-    }
-    if (space == SPACE_ROWS) {
-        atomic_fetch_add_explicit(&reader->misses, 1, memory_order_relaxed);
-    }
-    return ERR_OVERLOADED;
+    return rocksdb_prefetch_end() ? ERR_OVERLOADED : error;
 }
 
 static void seek_count(struct rocksdb_reader *reader)
@@ -132,7 +125,7 @@ enum columba_error rocksdb_reader_get(struct rocksdb_reader *reader, enum engine
     enum columba_error error;
     read_begin(reader, tier);
     rocksdb_pinnableslice_t *pinned = key_pin(reader, space, key, &error);
-    error = read_end(reader, space, error);
+    error = read_end(reader, error);
     if (error == COLUMBA_OK) {
         error = pinned == NULL ? ERR_NOT_FOUND : pinned_copy(pinned, arena, out_value);
     }
@@ -438,7 +431,7 @@ enum columba_error rocksdb_reader_scan(struct rocksdb_reader *reader,
                                        const struct engine_scan *scan)
 {
     read_begin(reader, scan->tier);
-    return read_end(reader, scan->space, any_scan(reader, scan));
+    return read_end(reader, any_scan(reader, scan));
 }
 
 void rocksdb_reader_flatten(struct rocksdb_reader *reader, rocksdb_writebatch_t *writes)

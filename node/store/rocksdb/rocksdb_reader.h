@@ -28,8 +28,7 @@ struct rocksdb_reader {
 
     bool is_encrypted;
     struct deep_rows deep;
-    _Atomic uint64_t misses; /* reads of the rows that memory could not answer */
-    _Atomic uint64_t seeks;  /* these two: engine_stats */
+    _Atomic uint64_t seeks; /* these two: engine_stats */
     _Atomic uint64_t blocks_read;
     _Atomic uint64_t renewals;
     pthread_mutex_t spare_mutex; /* guards the next */

@@ -52,15 +52,15 @@ static void *merge_run(void *context)
     return NULL;
 }
 
-void level0_merge_tick(struct level0_merge *merge, uint64_t misses, uint64_t room_bytes)
+void level0_merge_tick(struct level0_merge *merge, uint64_t seeks, uint64_t room_bytes)
 {
-    COLUMBA_ASSERT(misses >= merge->misses);
+    COLUMBA_ASSERT(seeks >= merge->seeks);
     if (atomic_load(&merge->is_running)) {
         return;
     }
     level0_merge_join(merge);
-    const uint64_t earned_bytes = (misses - merge->misses) * LEVEL0_BYTES_PER_MISS;
-    merge->misses = misses;
+    const uint64_t earned_bytes = (seeks - merge->seeks) * LEVEL0_BYTES_PER_SEEK;
+    merge->seeks = seeks;
     merge->credit_bytes = MIN(merge->credit_bytes + earned_bytes, run_bytes_max(merge));
     merge->room_bytes = room_bytes;
     const uint64_t changes = rocksdb_upkeep_changes(merge->options);

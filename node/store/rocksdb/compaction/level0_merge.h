@@ -1,8 +1,8 @@
 /*
  * Size-tiered compaction within level 0 of the rows, paid for by reads.
  *
- * A read that misses the caches seeks in every table of level 0, but a store that is only written
- * gains nothing from having fewer. So each such read earns a merge about as much CPU as it cost.
+ * A seek asks every table of level 0, also when their blocks are cached. But a store that is only
+ * written gains nothing from having fewer. So each seek earns a merge about as much CPU as it cost.
  *
  * A merge runs on a thread of its own. One thread calls level0_merge_tick and level0_merge_join.
  */
@@ -15,7 +15,7 @@
 #include "base/limits.h"
 #include "node/store/rocksdb/compaction/rocksdb_upkeep.h"
 
-#define LEVEL0_BYTES_PER_MISS (UINT64_C(2) * KIB)
+#define LEVEL0_BYTES_PER_SEEK (UINT64_C(2) * KIB)
 
 struct level0_merge {
     rocksdb_options_t *options; /* of the rows */
@@ -24,7 +24,7 @@ struct level0_merge {
     uint64_t room_bytes;
     uint64_t needed_bytes; /* by the next merge, as of `changes`; UINT64_MAX: there is none */
     uint64_t changes;      /* rocksdb_upkeep_changes */
-    uint64_t misses;
+    uint64_t seeks;
     pthread_t thread;
     bool has_thread;
     atomic_bool is_running;
@@ -39,9 +39,9 @@ struct level0_run {
 struct level0_run level0_run_pick(const struct upkeep_table *tables, size_t count,
                                   uint64_t bytes_max);
 
-/* `misses` counts the reads that have missed memory since the store was opened. No merge starts
- * that would write more than `room_bytes`. */
-void level0_merge_tick(struct level0_merge *merge, uint64_t misses, uint64_t room_bytes);
+/* `seeks` counts from when the store was opened. No merge starts that would write more than
+ * `room_bytes`. */
+void level0_merge_tick(struct level0_merge *merge, uint64_t seeks, uint64_t room_bytes);
 /* Before the database is closed. */
 void level0_merge_join(struct level0_merge *merge);
 

@@ -235,13 +235,12 @@ static void every_scan_yields_what_the_engine_in_memory_does(void **state)
 }
 
 /* The oldest tables move down first, so that a merge must keep the deletions that cover them. */
-static void reads_from_the_disk_have_level_0_merged_and_see_the_same_rows(void **state)
+static void level_0_is_merged_by_reads(uint64_t block_cache_bytes)
 {
-    (void)state;
     enum { ROWS = 60, TICKS_MAX = 20000 };
     const struct engine_rocksdb_options options = {.directory = directory,
                                                    .memtable_bytes = MIB,
-                                                   .block_cache_bytes = 1,
+                                                   .block_cache_bytes = block_cache_bytes,
                                                    .background_bytes_per_s = 1024 * MIB,
                                                    .level0_tables = 16,
                                                    .background_threads = 1,
@@ -273,6 +272,18 @@ static void reads_from_the_disk_have_level_0_merged_and_see_the_same_rows(void *
     }
     engine->table->close(engine);
     model->table->close(model);
+}
+
+static void reads_from_the_disk_have_level_0_merged_and_see_the_same_rows(void **state)
+{
+    (void)state;
+    level_0_is_merged_by_reads(1);
+}
+
+static void reads_from_the_cache_have_level_0_merged_too(void **state)
+{
+    (void)state;
+    level_0_is_merged_by_reads(UINT64_C(64) * MIB);
 }
 
 static struct key_bytes table_key(uint8_t table, uint8_t number)
@@ -378,6 +389,7 @@ int main(void)
         TEST(a_scan_that_is_read_once_leaves_the_cache_alone),
         TEST(every_scan_yields_what_the_engine_in_memory_does),
         TEST(reads_from_the_disk_have_level_0_merged_and_see_the_same_rows),
+        TEST(reads_from_the_cache_have_level_0_merged_too),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

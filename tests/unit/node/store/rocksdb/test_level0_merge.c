@@ -6,7 +6,7 @@
 
 /* Each of three flushed tables is a little larger than this. */
 #define VALUE_BYTES (100u * KIB)
-#define RUN_MISSES (UINT64_C(3) * VALUE_BYTES / LEVEL0_BYTES_PER_MISS)
+#define RUN_SEEKS (UINT64_C(3) * VALUE_BYTES / LEVEL0_BYTES_PER_SEEK)
 
 static size_t picked(const uint64_t *sizes, size_t count, uint64_t bytes_max)
 {
@@ -81,10 +81,10 @@ static void tables_add(struct store *store, unsigned count)
     rocksdb_writeoptions_destroy(write);
 }
 
-static size_t tables_after_tick(struct store *store, uint64_t misses, uint64_t room_bytes)
+static size_t tables_after_tick(struct store *store, uint64_t seeks, uint64_t room_bytes)
 {
     struct upkeep_table tables[16];
-    level0_merge_tick(&store->merge, misses, room_bytes);
+    level0_merge_tick(&store->merge, seeks, room_bytes);
     level0_merge_join(&store->merge);
     assert_int_equal(rocksdb_upkeep_use(store->setup.rows).claimed_bytes, 0);
     return rocksdb_upkeep_level0(store->setup.rows, tables, 16);
@@ -99,18 +99,18 @@ static void a_merge_waits_until_reads_have_paid_for_it_and_it_fits(void **state)
     assert_false(store.merge.has_thread);
 
     tables_add(&store, 3);
-    assert_int_equal(tables_after_tick(&store, RUN_MISSES, UINT64_MAX), 3);
-    assert_int_equal(tables_after_tick(&store, RUN_MISSES + 10, UINT64_C(3) * VALUE_BYTES), 3);
-    assert_int_equal(tables_after_tick(&store, RUN_MISSES + 10, UINT64_MAX), 1);
+    assert_int_equal(tables_after_tick(&store, RUN_SEEKS, UINT64_MAX), 3);
+    assert_int_equal(tables_after_tick(&store, RUN_SEEKS + 10, UINT64_C(3) * VALUE_BYTES), 3);
+    assert_int_equal(tables_after_tick(&store, RUN_SEEKS + 10, UINT64_MAX), 1);
 
     /* The credit is spent, and the next merge takes the merged table too. */
     tables_add(&store, 3);
-    assert_int_equal(tables_after_tick(&store, 3 * RUN_MISSES, UINT64_MAX), 4);
-    assert_int_equal(tables_after_tick(&store, 3 * RUN_MISSES + 30, UINT64_MAX), 1);
+    assert_int_equal(tables_after_tick(&store, 3 * RUN_SEEKS, UINT64_MAX), 4);
+    assert_int_equal(tables_after_tick(&store, 3 * RUN_SEEKS + 30, UINT64_MAX), 1);
 
     /* Nothing is left to merge, so further reads start no thread. */
-    assert_int_equal(tables_after_tick(&store, 4 * RUN_MISSES, UINT64_MAX), 1);
-    level0_merge_tick(&store.merge, 9 * RUN_MISSES, UINT64_MAX);
+    assert_int_equal(tables_after_tick(&store, 4 * RUN_SEEKS, UINT64_MAX), 1);
+    level0_merge_tick(&store.merge, 9 * RUN_SEEKS, UINT64_MAX);
     assert_false(store.merge.has_thread);
     store_close(&store);
 }
