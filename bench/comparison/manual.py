@@ -15,7 +15,7 @@ from .results import Turn, by_contender, of_scenario
 
 PAGE = ROOT / "docs/reference/performance.md"
 PICTURE = ROOT / "docs/pictures/comparison.svg"
-SCENARIOS = ("chat", "steady", "incidents", "operations", "cached")
+SCENARIOS = ("chat", "quota", "rows", "steady", "incidents", "overload", "operations", "cached")
 CONVERSATIONS = 1_000_000
 ROUNDS_MIN = 3
 UNMEASURED = "Not measured with this build."
@@ -26,21 +26,6 @@ SUMMARY = (
         "Sends that one node sustains",
         "{} a second, in the second half of the run",
         [Row("steady", "", "second_half")],
-    ),
-    (
-        "Latency at a light load",
-        "p50 {} ms and p99 {} ms, at {} chat requests a second",
-        [
-            Row("incidents", "", "calm", "p50_us", 1000),
-            Row("incidents", "", "calm", "p99_us", 1000),
-            Row("incidents", "", "calm", "rate_per_s"),
-        ],
-    ),
-    (
-        "The p99 of that load in an incident",
-        "Kill {} ms, the node's return {} ms, restart {} ms, frozen node {} ms, "
-        "stuttering node {} ms, backup {} ms, bulk sender {} ms, join {} ms",
-        [Row("incidents", "", incident.name, "p99_us", 1000) for incident in INCIDENTS[1:]],
     ),
     (
         "Extra requests from hedging and speculative reads",
@@ -66,20 +51,59 @@ def processor(turn: Turn) -> str:
     return re.sub(r", \d+ GiB of memory.*", "", turn.machine)
 
 
+def headlines(turns: list[Turn]) -> list[Row]:
+    """The light load is the lowest rate that `chat` offered."""
+    phases = (phase for turn in of_scenario(turns, "chat") for phase in turn.phases.values())
+    rate = int(min(filter(None, (phase.get("rate_per_s") for phase in phases)), default=0))
+    light = f"at {rate:,} chat requests a second, ms"
+    return [
+        Row("chat", "**Chat requests a second, all work counted**", "finished"),
+        Row("quota", "The same with an equal quota of CPU for each server", "finished"),
+        Row("chat", f"Median latency {light}", f"rate_{rate}", "p50_us", 1000),
+        Row("chat", f"p99 {light}", f"rate_{rate}", "p99_us", 1000),
+        Row("chat", "Stored chat data on each server, MB", "finished", "stored_bytes", 1e6),
+        Row("rows", "Puts of rows a second, all work counted", "finished"),
+        Row("rows", "Gets of rows a second", "get"),
+    ]
+
+
 def summary(turns: list[Turn]) -> str:
-    rates = "; ".join(
-        f"{name} {report.cell(report.HEADLINE, own)}"
-        for name, own in by_contender(of_scenario(turns, "chat")).items()
+    groups = by_contender(turns)
+    lines = [
+        [row.title, *(report.cell(row, own) for own in groups.values())]
+        for row in headlines(turns)
+        if report.values(row, turns)
+    ]
+    return (
+        f"Three servers of each database and the load generator shared {processor(turns[0])}.\n\n"
+        + table(["Measure", *groups], lines)
     )
-    lines = [["**Chat requests a second on three nodes, all work counted**", rates or UNMEASURED]]
+
+
+def alone(turns: list[Turn]) -> str:
+    """What only Columba was measured for."""
+    lines = [
+        [f"Slowest incident for {whom}", slowest_incident(field, turns)]
+        for whom, field in (("requests", "p99_us"), ("delivery", "delivered_p99_us"))
+    ]
     for question, answer, rows in SUMMARY:
         found = [report.values(row, turns) for row in rows]
         medians = [figure(statistics.median(each)) if each else "–" for each in found]
         lines.append([question, answer.format(*medians) if any(found) else UNMEASURED])
-    return (
-        f"All servers and the load generator shared {processor(turns[0])}.\n\n"
-        + table(["Measure", "Result"], lines)
-    )
+    return table(["Measure", "Result"], lines)
+
+
+def slowest_incident(field: str, turns: list[Turn]) -> str:
+    medians = {
+        incident.title: statistics.median(found)
+        for incident in INCIDENTS
+        if (found := report.values(Row("incidents", "", incident.name, field, 1000), turns))
+    }
+    if not medians:
+        return UNMEASURED
+    title = max(medians, key=medians.__getitem__)
+    calm = f", against {figure(medians['None'])} ms without one" if "None" in medians else ""
+    return f"{title}: a p99 of {figure(medians[title])} ms{calm}"
 
 
 def method(turns: list[Turn]) -> str:
@@ -99,7 +123,11 @@ def pages(turns: list[Turn]) -> dict[Path, str]:
     texts = {sizing.PAGE: sizing.page_for(turns)}
     parts = {
         "summary": summary(turns),
+        "alone": alone(turns),
         "chat": report.figures(report.CHAT, turns),
+        "quota": report.figures(report.QUOTA, turns),
+        "rows": report.figures(report.ROWS, turns),
+        "overload": report.figures(report.OVERLOAD, turns),
         "steady": report.figures(report.STEADY, turns),
         "incidents": report.incidents(turns),
         "operations": operations.report(turns),
@@ -132,16 +160,18 @@ def require_one_build(turns: list[Turn]) -> None:
 
 
 def require_fair(turns: list[Turn]) -> None:
-    long = of_scenario(turns, "chat", "steady")
+    long = of_scenario(turns, "chat", "quota", "steady")
     if not all(turn.workload.startswith(f"{CONVERSATIONS:,} ") for turn in long):
-        raise Failure(f"--update needs {CONVERSATIONS:,} conversations in chat and steady")
+        raise Failure(f"--update needs {CONVERSATIONS:,} conversations in chat, quota and steady")
     for scenario in SCENARIOS:
         own = of_scenario(turns, scenario)
         if len({turn.run for turn in own}) > 1:
             raise Failure(f"--update needs one run of '{scenario}': repeat its --output")
         if by_contender(own).keys() != {turn.contender for turn in own}:
             raise Failure(f"a build changed during '{scenario}': repeat that scenario")
-        if len({len(group) for group in by_contender(own).values()}) > 1:
+        # Each of Cassandra's turns takes minutes of warm-up, so it may have fewer.
+        quick = [turn for turn in own if not turn.build.startswith("Apache Cassandra")]
+        if len({len(group) for group in by_contender(quick).values()}) > 1:
             raise Failure(f"--update needs equal rounds for all contenders in '{scenario}'")
     if any(len(own) < ROUNDS_MIN for own in by_contender(of_scenario(turns, "chat")).values()):
         raise Failure(f"--update needs at least {ROUNDS_MIN} rounds of the chat scenario")

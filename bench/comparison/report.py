@@ -21,7 +21,6 @@ class Row(NamedTuple):
 CPU = "node_cpu_us_per_op"
 WRITTEN = "device_bytes_per_op"
 HEADLINE = Row("chat", "Maximum requests/s, counting deferred work", "finished")
-# The manual shows only CHAT and STEADY.
 CHAT = [
     HEADLINE,
     Row("chat", "Maximum requests/s as clients see it", "sustained"),
@@ -80,6 +79,8 @@ UNIFORM = [
     Row("join", "p99 of sends at half load, ms", "before", "p99_us", 1000),
     Row("join", "the same during the join, ms", "during", "p99_us", 1000),
     Row("join", "duration, s", "joined", "finish_s"),
+]
+OVERLOAD = [
     Row("overload", "maximum requests/s", "warmup"),
     Row("overload", "delivery p99 with a cut-off node, ms", "cut_off", "delivered_p99_us", 1000),
     Row("overload", "p99 at half load, ms", "calm", "p99_us", 1000),
@@ -204,7 +205,7 @@ def comparison(turns: list[Turn]) -> str:
         figures(CHAT + CHAT_DETAILS, turns),
         figures(QUOTA, turns),
         figures(ROWS, turns),
-        figures(UNIFORM, turns),
+        figures(UNIFORM + OVERLOAD, turns),
         incidents(turns),
         operations.report(turns),
         "\n".join(notes(turns)),

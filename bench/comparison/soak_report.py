@@ -4,10 +4,14 @@ import statistics
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from .markdown import figure, table
+from .command import ROOT, Failure
+from .manual import PAGE
+from .markdown import figure, table, with_parts
 from .plot import COLOURS, LEFT, WIDTH, Axis, line, svg, text
+from .results import P99_MAX_US
 from .soak import Record
 
+PICTURE = ROOT / "docs/pictures/soak.svg"
 # Caches are still filling in a shorter run.
 TREND_MIN_S = 3600
 # The generator skips the requests that it has not started by the end of a window.
@@ -62,6 +66,18 @@ def problems(record: Record) -> Iterator[str]:
             yield f"'{series.title}' still grew, from {figure(third)} to {figure(last)}"
 
 
+def worst_window(record: Record) -> str:
+    number, worst = max(enumerate(record.windows), key=lambda each: each[1]["p99_us"])
+    began = record.windows[number - 1]["at_s"] if number else 0
+    steps = [name for name, start, end in record.steps if start < worst["at_s"] and end > began]
+    slow = sum(window["p99_us"] > P99_MAX_US for window in record.windows)
+    return (
+        f"**The worst window had a p99 of {figure(worst['p99_us'] / 1000)} ms,** "
+        f"{f'during the step `{steps[0]}`' if steps else 'while no step was running'}. "
+        f"The p99 exceeded {P99_MAX_US // 1000} ms in {slow} of the {len(record.windows)} windows."
+    )
+
+
 def report(record: Record) -> str:
     medians = table(
         ["Median", "First quarter", "Second", "Third", "Last"],
@@ -72,8 +88,19 @@ def report(record: Record) -> str:
         f"{record.rate:,} requests/s, and the cluster served {served_share(record):.1%} of it.\n"
         f"{total(record, 'ops'):,} requests succeeded and {total(record, 'errors'):,} failed.\n"
         f"Of the acknowledged messages, {record.intact:,} "
-        f"were read back intact and {record.missing:,} were not.\n\n{record.setting}"
+        f"were read back intact and {record.missing:,} were not.\n\n"
+        f"{worst_window(record)}\n\n{record.setting}"
     )
+
+
+def publish(record: Record) -> None:
+    if not record.is_complete or record.seconds < TREND_MIN_S:
+        raise Failure("--update needs a complete run of at least 60 minutes")
+    if not record.commit or record.commit.endswith("-dirty"):
+        raise Failure("--update needs the build of a commit: commit your changes before measuring")
+    text = f"{report(record)} The build was commit `{record.commit}`."
+    PAGE.write_text(with_parts(PAGE, {"soak": text}))
+    PICTURE.write_text(plot(record))
 
 
 def x_at(record: Record, seconds: float) -> float:
