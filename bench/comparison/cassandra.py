@@ -30,6 +30,10 @@ HEAP = ("-Xms3g", "-Xmx3g", "-XX:+AlwaysPreTouch")
 IN_FLIGHT = 512
 # Under full load, hundreds of request threads would starve the compiler's thread.
 WARMUP_IN_FLIGHT = (4, 16, 4, 64, 4, 64, 4, 4)
+# The warm-up of chat goes on with these steps, until one cycle has gained less than this.
+STEADY_CYCLE_IN_FLIGHT = (4, 4, IN_FLIGHT)
+STEADY_GROWTH = 1.05
+STEADY_CYCLES_MAX = 12
 START_MAX_S = 600
 INSTALL = "cluster-scripts/packages --cassandra installs Java 17 and Maven"
 
@@ -208,7 +212,8 @@ class Nodes:
     def describe(self) -> str:
         return (
             f"Apache Cassandra {VERSIONS['cassandra']}, Java {self.cassandra.java}, "
-            f"Java driver {VERSIONS['driver']}, {self.plan.jit_warmup:g} s of JIT warm-up"
+            f"Java driver {VERSIONS['driver']}, "
+            f"at least {self.plan.jit_warmup:g} s of JIT warm-up"
         )
 
     def pids(self) -> list[int]:
@@ -239,12 +244,22 @@ class Nodes:
 
     def warm_up(self, plan: Plan) -> float:
         step_s = plan.jit_warmup / len(WARMUP_IN_FLIGHT)
-        requests = 0.0
-        for in_flight in WARMUP_IN_FLIGHT:
-            phase = self.request(f"chat {step_s} 0 0 {in_flight}")
-            requests += phase["ops"]
-            say(f"  JIT warm-up: {phase['ops_per_s']:,.0f} requests/s, {in_flight} in flight")
-        return requests
+        phases: list[Phase] = []
+
+        def last_rate(steps: tuple[int, ...]) -> float:
+            for in_flight in steps:
+                phases.append(self.request(f"chat {step_s} 0 0 {in_flight}"))
+                rate = phases[-1]["ops_per_s"]
+                say(f"  JIT warm-up: {rate:,.0f} requests/s, {in_flight} in flight")
+            return rate
+
+        before = last_rate((*WARMUP_IN_FLIGHT, IN_FLIGHT))
+        for _ in range(STEADY_CYCLES_MAX):
+            after = last_rate(STEADY_CYCLE_IN_FLIGHT)
+            if after <= STEADY_GROWTH * before:
+                return sum(phase["ops"] for phase in phases)
+            before = after
+        raise Failure("Cassandra's rate still grew at the end of its warm-up: raise --jit-warmup")
 
     def chat(self, plan: Plan, seconds: float, warmup_s: float, rate: int) -> Phase:
         return self.request(f"chat {seconds} {warmup_s} {rate} {IN_FLIGHT}")

@@ -29,7 +29,7 @@ SUMMARY = (
     ),
     (
         "Extra requests from hedging and speculative reads",
-        "{}% at that load, and {}% at the maximum of {} requests a second",
+        "{}% at a light load, and {}% at the maximum of {} requests a second",
         [
             Row("incidents", "", "settling", "extra_percent"),
             Row("incidents", "", "warmup", "extra_percent"),
@@ -160,6 +160,8 @@ def require_one_build(turns: list[Turn]) -> None:
 
 
 def require_fair(turns: list[Turn]) -> None:
+    """Each of Cassandra's turns takes a long warm-up, so it may have any number of rounds."""
+    quick = [turn for turn in turns if not turn.build.startswith("Apache Cassandra")]
     long = of_scenario(turns, "chat", "quota", "steady")
     if not all(turn.workload.startswith(f"{CONVERSATIONS:,} ") for turn in long):
         raise Failure(f"--update needs {CONVERSATIONS:,} conversations in chat, quota and steady")
@@ -169,11 +171,9 @@ def require_fair(turns: list[Turn]) -> None:
             raise Failure(f"--update needs one run of '{scenario}': repeat its --output")
         if by_contender(own).keys() != {turn.contender for turn in own}:
             raise Failure(f"a build changed during '{scenario}': repeat that scenario")
-        # Each of Cassandra's turns takes minutes of warm-up, so it may have fewer.
-        quick = [turn for turn in own if not turn.build.startswith("Apache Cassandra")]
-        if len({len(group) for group in by_contender(quick).values()}) > 1:
+        if len({len(group) for group in by_contender(of_scenario(quick, scenario)).values()}) > 1:
             raise Failure(f"--update needs equal rounds for all contenders in '{scenario}'")
-    if any(len(own) < ROUNDS_MIN for own in by_contender(of_scenario(turns, "chat")).values()):
+    if any(len(own) < ROUNDS_MIN for own in by_contender(of_scenario(quick, "chat")).values()):
         raise Failure(f"--update needs at least {ROUNDS_MIN} rounds of the chat scenario")
 
 
