@@ -37,6 +37,7 @@ TUNED: dict[str, dict[str, float | str]] = {
     },
 }
 UNTHROTTLED_RATE = "1GiB"
+TAKEOVER_DELAY_MIN = "100ms"
 
 
 def build_folder(name: str) -> Path:
@@ -347,7 +348,12 @@ class Nodes:
         self.on_each("flush")
 
     def finish(self, plan: Plan) -> None:
-        self.configure("background_write_rate", UNTHROTTLED_RATE)  # from the restart on
+        """Restarts first, so that the time includes no wait for a rate limit or a timer."""
+        self.configure("background_write_rate", UNTHROTTLED_RATE)
+        # A replica that stored a message only after its fan-out keeps the outbox entry this long.
+        self.configure("takeover_delay", TAKEOVER_DELAY_MIN)
+        self.control("down")
+        self.control("up")
         self.materialise(plan.patience)
         self.wait_for_compaction(plan.patience)
 
