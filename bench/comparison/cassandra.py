@@ -2,6 +2,7 @@
 
 import contextlib
 import json
+import os
 import re
 import shutil
 import socket
@@ -30,10 +31,13 @@ HEAP = ("-Xms3g", "-Xmx3g", "-XX:+AlwaysPreTouch")
 IN_FLIGHT = 512
 # Under full load, hundreds of request threads would starve the compiler's thread.
 WARMUP_IN_FLIGHT = (4, 16, 4, 64, 4, 64, 4, 4)
-# The warm-up of chat goes on with these steps, until one cycle has gained less than this.
+# The warm-up goes on with these steps, until one cycle has gained less than this.
 STEADY_CYCLE_IN_FLIGHT = (4, 4, IN_FLIGHT)
 STEADY_GROWTH = 1.05
-STEADY_CYCLES_MAX = 12
+STEADY_CYCLES_MAX = 24
+# The rate can stand still for minutes while the compilers work off their queues, and then jump.
+# So they must also have used less than this share of one core in that cycle.
+STEADY_COMPILER_SHARE = 0.1
 START_MAX_S = 600
 INSTALL = "cluster-scripts/packages --cassandra installs Java 17 and Maven"
 
@@ -79,6 +83,17 @@ def require_free(port: int) -> None:
         socket.create_server(("127.0.0.1", port)).close()
     except (OSError, OverflowError) as error:
         raise Failure(f"cannot use port {port} ({error}): set COLUMBA_CLUSTER_PORT") from error
+
+
+def compiler_seconds(pid: int) -> float:
+    """The CPU time of a JVM's compiler threads, whose names Linux cuts to 15 bytes."""
+    ticks = 0
+    for file in Path(f"/proc/{pid}/task").glob("*/stat"):
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+            name, _, rest = file.read_text().rpartition(")")
+            if name.endswith(" CompilerThre"):
+                ticks += sum(map(int, rest.split()[11:13]))
+    return ticks / os.sysconf("SC_CLK_TCK")
 
 
 class Cassandra:
@@ -219,6 +234,9 @@ class Nodes:
     def pids(self) -> list[int]:
         return [node.pid for node in self.nodes]
 
+    def compiler_seconds(self) -> float:
+        return sum(map(compiler_seconds, [*self.pids(), self.generator.pid]))
+
     def request(self, command: str) -> Phase:
         assert self.generator.stdin and self.generator.stdout
         with contextlib.suppress(BrokenPipeError):
@@ -242,36 +260,41 @@ class Nodes:
             is_piped=True,
         )
 
-    def warm_up(self, plan: Plan) -> float:
-        step_s = plan.jit_warmup / len(WARMUP_IN_FLIGHT)
+    def warm_up_until_steady(self, plan: Plan, commands: dict[str, str]) -> float:
+        """Takes a command for each kind of request, and returns the number of requests made."""
+        seconds = plan.jit_warmup / len(WARMUP_IN_FLIGHT) / len(commands)
         phases: list[Phase] = []
 
         def last_rate(steps: tuple[int, ...]) -> float:
             for in_flight in steps:
-                phases.append(self.request(f"chat {step_s} 0 0 {in_flight}"))
-                rate = phases[-1]["ops_per_s"]
-                say(f"  JIT warm-up: {rate:,.0f} requests/s, {in_flight} in flight")
-            return rate
+                for kind, command in commands.items():
+                    line = command.format(seconds=seconds, in_flight=in_flight)
+                    phases.append(self.request(line))
+                    rate = phases[-1]["ops_per_s"]
+                    say(f"  JIT warm-up: {rate:,.0f} {kind}/s, {in_flight} in flight")
+            return sum(phase["ops_per_s"] for phase in phases[-len(commands) :])
 
         before = last_rate((*WARMUP_IN_FLIGHT, IN_FLIGHT))
+        cycle_s = seconds * len(commands) * len(STEADY_CYCLE_IN_FLIGHT)
         for _ in range(STEADY_CYCLES_MAX):
+            compiled_s = self.compiler_seconds()
             after = last_rate(STEADY_CYCLE_IN_FLIGHT)
-            if after <= STEADY_GROWTH * before:
+            share = (self.compiler_seconds() - compiled_s) / cycle_s
+            say(f"  JIT warm-up: the compilers used {share:.0%} of a core")
+            if after <= STEADY_GROWTH * before and share < STEADY_COMPILER_SHARE:
                 return sum(phase["ops"] for phase in phases)
             before = after
-        raise Failure("Cassandra's rate still grew at the end of its warm-up: raise --jit-warmup")
+        raise Failure("Cassandra was not steady at the end of its warm-up: raise --jit-warmup")
+
+    def warm_up(self, plan: Plan) -> float:
+        return self.warm_up_until_steady(plan, {"requests": "chat {seconds} 0 0 {in_flight}"})
 
     def chat(self, plan: Plan, seconds: float, warmup_s: float, rate: int) -> Phase:
         return self.request(f"chat {seconds} {warmup_s} {rate} {IN_FLIGHT}")
 
     def warm_up_rows(self, plan: Plan) -> None:
-        step_s = plan.jit_warmup / len(WARMUP_IN_FLIGHT) / len(ROW_REQUESTS)
-        for in_flight in WARMUP_IN_FLIGHT:
-            rates = []
-            for kind in ROW_REQUESTS:
-                phase = self.request(f"rows {kind} {plan.partitions} {step_s} 0 {in_flight}")
-                rates.append(f"{phase['ops_per_s']:,.0f} {kind}s/s")
-            say(f"  JIT warm-up: {', '.join(rates)}, {in_flight} in flight")
+        rest = f"{plan.partitions} {{seconds}} 0 {{in_flight}}"
+        self.warm_up_until_steady(plan, {f"{of}s": f"rows {of} {rest}" for of in ROW_REQUESTS})
 
     def rows(self, plan: Plan, kind: str, seconds: float, warmup_s: float) -> Phase:
         return self.request(f"rows {kind} {plan.partitions} {seconds} {warmup_s} {IN_FLIGHT}")
