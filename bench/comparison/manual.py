@@ -51,6 +51,18 @@ def processor(turn: Turn) -> str:
     return re.sub(r", \d+ GiB of memory.*", "", turn.machine)
 
 
+def alike(turns: list[Turn]) -> list[Turn]:
+    """Leaves out what may differ between the runs of one build: its digest, and the free disk."""
+    return [
+        dataclasses.replace(
+            turn,
+            build=re.sub(r" \(SHA-256 \w+\)", "", turn.build),
+            machine=re.sub(r" with \d+ GiB free", "", turn.machine),
+        )
+        for turn in turns
+    ]
+
+
 def headlines(turns: list[Turn]) -> list[Row]:
     """The light load is the lowest rate that `chat` offered."""
     phases = (phase for turn in of_scenario(turns, "chat") for phase in turn.phases.values())
@@ -107,16 +119,7 @@ def slowest_incident(field: str, turns: list[Turn]) -> str:
 
 
 def method(turns: list[Turn]) -> str:
-    """Leaves out what may differ between the runs of one build: its digest, and the free disk."""
-    alike = [
-        dataclasses.replace(
-            turn,
-            build=re.sub(r" \(SHA-256 \w+\)", "", turn.build),
-            machine=re.sub(r" with \d+ GiB free", "", turn.machine),
-        )
-        for turn in turns
-    ]
-    return "\n".join(report.notes(alike))
+    return "\n".join(report.notes(turns))
 
 
 def pages(turns: list[Turn]) -> dict[Path, str]:
@@ -188,7 +191,7 @@ def merged(published: list[Turn], new: list[Turn]) -> list[Turn]:
     ]
     require_fair(turns)
     require_one_build(turns)
-    return turns
+    return alike(turns)
 
 
 def publish(new: list[Turn]) -> None:
