@@ -1,4 +1,5 @@
-cmake_minimum_required(VERSION 3.25)
+# The Debian packages and the container image are built with Debian 12's own CMake and GCC.
+cmake_minimum_required(VERSION 3.25...4.4)
 
 # The release number has one source: the public header.
 set(header ${CMAKE_CURRENT_SOURCE_DIR}/client/include/columba.h)
@@ -8,7 +9,7 @@ list(JOIN release . release)
 project(columba VERSION ${release} LANGUAGES C)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${header})
 
-set(CMAKE_C_STANDARD 11)
+set(CMAKE_C_STANDARD 23)
 set(CMAKE_C_STANDARD_REQUIRED ON)
 set(CMAKE_C_EXTENSIONS ON)
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)

@@ -8,11 +8,9 @@ list(TRANSFORM version REPLACE ".* " "")
 list(JOIN version . version)
 if(version VERSION_LESS 7.8)
     message(FATAL_ERROR "${header} is of RocksDB ${version}: install 7.8 or later")
-elseif(version VERSION_LESS 10.7)
-    set(CMAKE_CXX_STANDARD 17)
-else()
-    set(CMAKE_CXX_STANDARD 20)
 endif()
+set(CMAKE_CXX_STANDARD 23)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 
 # The memtable and the checksum only save time, so any other release keeps its own. Add a release
 # when `tests/package/platforms rocksdb` passes with it on this list.

@@ -13,7 +13,7 @@ set_target_properties(columba-objects PROPERTIES POSITION_INDEPENDENT_CODE ON)
 target_include_directories(columba-objects PRIVATE ${sources} ${sources}/public
     ${sources}/public/client/include ${sources}/headers ${sources}/headers/sodium)
 # Optimised in debug builds too, where encryption would otherwise be many times slower.
-target_compile_options(columba-objects PRIVATE -std=gnu11 -Os -fno-strict-aliasing
+target_compile_options(columba-objects PRIVATE -std=gnu2x -Os -fno-strict-aliasing
     -fvisibility=hidden -ffunction-sections -fdata-sections)
 set_property(SOURCE ${foreign_files} APPEND PROPERTY COMPILE_OPTIONS -w)
 set_property(SOURCE ${sodium_files} APPEND PROPERTY COMPILE_OPTIONS -O2)

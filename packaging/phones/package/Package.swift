@@ -19,5 +19,5 @@ let package = Package(
         .target(name: "Columba", dependencies: ["CColumba"], resources: [.copy("PrivacyInfo.xcprivacy")]),
     ],
     swiftLanguageModes: [.v6],
-    cLanguageStandard: .gnu11
+    cLanguageStandard: .gnu2x
 )

@@ -24,7 +24,7 @@ void write_rate_clear(struct write_rate *rate)
     pthread_mutex_destroy(&rate->mutex);
 }
 
-/* Builtins, because C++17 reads the struct too and has no _Atomic. */
+/* Builtins, because C++ reads the struct too and has no _Atomic keyword. */
 void write_rate_set(struct write_rate *rate, uint64_t bytes_per_s)
 {
     COLUMBA_ASSERT(bytes_per_s >= STEPS_PER_S);

@@ -644,7 +644,7 @@ static void each_row_of_a_page_has_all_its_own_columns_whatever_their_bytes(void
     (void)state;
     static uint8_t bytes[3][16384];
     struct message_wide_row rows[3];
-    char name[8];
+    char name[16];
     for (unsigned i = 0; i < 3; i++) {
         struct writer writer = writer_of(bytes[i], sizeof(bytes[i]));
         for (unsigned k = 0; k <= 150 * i; k++) {

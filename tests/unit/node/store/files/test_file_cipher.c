@@ -35,8 +35,9 @@ static struct file_cipher begun(void)
 static void a_header_has_its_golden_bytes(void **state)
 {
     (void)state;
-    const struct file_header header = {
-        .kind = FILE_ENCRYPTED, .key_id = "key---id", .nonce = "a nonce of 24 characters"};
+    struct file_header header = {.kind = FILE_ENCRYPTED};
+    memcpy(header.key_id, "key---id", sizeof(header.key_id));
+    memcpy(header.nonce, "a nonce of 24 characters", sizeof(header.nonce));
     file_header_encode(&header, file);
     assert_memory_equal(file, golden, GOLDEN_BYTES);
     assert_true(sodium_is_zero(file + GOLDEN_BYTES, FILE_HEADER_BYTES - GOLDEN_BYTES));
