@@ -11,10 +11,10 @@ import sys
 import tempfile
 from pathlib import Path
 
-from cffi import FFI  # type: ignore[import]
-from setuptools import Extension, setup  # type: ignore[import]
-from setuptools.command.build_ext import build_ext  # type: ignore[import]
-from setuptools.command.sdist import sdist  # type: ignore[import]
+from cffi import FFI
+from setuptools import Extension, setup
+from setuptools.command.build_ext import build_ext
+from setuptools.command.sdist import sdist
 
 HERE = Path(__file__).resolve().parent
 # A source distribution carries what COLUMBA_CLIENT_ONLY builds from, in this folder.
@@ -65,7 +65,7 @@ def declarations(build: Path, scratch: Path) -> str:
     return re.sub(r"^#(?!define COLUMBA_\w+ \d+u?$).*", "", text, flags=re.MULTILINE)
 
 
-class BuildLibrary(build_ext):  # type: ignore[misc]
+class BuildLibrary(build_ext):
     def run(self) -> None:
         package = (HERE / "src" if self.inplace else Path(self.build_lib)) / "columba"
         scratch = Path(self.build_temp).resolve()
@@ -79,7 +79,7 @@ class BuildLibrary(build_ext):  # type: ignore[misc]
         ffi.emit_python_code(str(package / "_declarations.py"))
 
 
-class BundleSources(sdist):  # type: ignore[misc]
+class BundleSources(sdist):
     def make_release_tree(self, base_dir: str, files: list[str]) -> None:
         # The egg-info is outside the project. LICENSE is a link, which must become a file.
         own = [name for name in files if not Path(name).is_absolute() and name != "LICENSE"]

@@ -8,7 +8,6 @@ import asyncio
 import socket
 import ssl
 from dataclasses import dataclass
-from typing import Any, cast
 
 import h2.connection
 import h2.events
@@ -116,8 +115,7 @@ class Connection:
             self.http2.initiate_connection()
             self.flush()
             while not self.failure and (data := await reader.read(READ_MAX_BYTES)):
-                # Debian 12's mypy does not know that bytes are the Buffer that h2 takes.
-                for event in self.http2.receive_data(cast(Any, data)):
+                for event in self.http2.receive_data(data):
                     self.handle(event)
                 self.flush()
                 self.changed.set()

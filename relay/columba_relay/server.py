@@ -18,7 +18,7 @@ BODY_MAX_BYTES = 16 << 20
 
 
 def notification_parse(line: Any) -> Notification:
-    values = {}
+    values: dict[str, Any] = {}
     for field in dataclasses.fields(Notification):
         value = line.get(field.name, field.default) if isinstance(line, dict) else None
         if type(value) is not field.type:

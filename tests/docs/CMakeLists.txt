@@ -23,6 +23,8 @@ foreach(page IN LISTS pages)
 endforeach()
 set_property(TEST docs_page_relay docs_page_webhooks APPEND PROPERTY FIXTURES_REQUIRED relay)
 set_property(TEST docs_page_public-chat docs_page_send-check APPEND PROPERTY FIXTURES_REQUIRED relay)
+set_property(TEST docs_page_python docs_page_keyspace-data docs_page_public-chat
+    APPEND PROPERTY FIXTURES_REQUIRED python_tools)
 set_property(TEST docs_page_web-chat APPEND PROPERTY FIXTURES_REQUIRED web)
 set_property(TEST docs_page_typescript APPEND PROPERTY FIXTURES_REQUIRED npm_cache)
 set_property(TEST docs_page_typescript PROPERTY

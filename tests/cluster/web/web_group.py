@@ -87,8 +87,8 @@ class Group:
 
     def gather(self):
         self.bot = self.enter(Program(
-            "bot", *OUTSIDE, sys.executable, Path(__file__).with_name("group_bot.py"), self.url,
-            self.bot_token, "tls.crt", PYTHONPATH="python"))
+            "bot", *OUTSIDE, "python3", Path(__file__).with_name("group_bot.py"), self.url,
+            self.bot_token, "tls.crt", PYTHONPATH="python:python-tools"))
         self.phones = {user: self.enter(Phone(OUTSIDE, language, user, self.port, GROUP))
                        for language, user in PHONE_USERS.items() if language in LANGUAGES}
         self.terminal = Terminal(self.url, "tom")

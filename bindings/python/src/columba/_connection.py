@@ -5,7 +5,7 @@ import os
 import time
 import weakref
 from collections.abc import Callable, Iterable, Mapping
-from typing import Any, Literal, TypeVar
+from typing import Any, Literal
 from uuid import UUID
 
 from ._driver import log
@@ -30,7 +30,6 @@ from ._native import (
     to_uuid,
 )
 
-T = TypeVar("T")
 RETENTION_FOREVER = 2**32 - 1
 
 
@@ -86,7 +85,7 @@ class Connection(Resource):
         self._driver.start()
         weakref.finalize(self, self._driver.finalize)
 
-    async def _fetch(self, copy: Callable[[CData], T], function: CData, *arguments: Any) -> T:
+    async def _fetch[T](self, copy: Callable[[CData], T], function: CData, *arguments: Any) -> T:
         future = function(self._driver.client, *arguments, self._call)
         return await self._driver.result(future, copy)
 

@@ -14,18 +14,17 @@ import select
 import threading
 import time
 from collections.abc import AsyncIterator, Callable, Coroutine, Generator, Iterator
-from typing import Any, TypeVar
+from typing import Any
 
 from ._native import CData, Error, ffi, lib, to_error, to_optional_uuid, to_str
 
-T = TypeVar("T")
 log = logging.getLogger("columba")
 
 
-class PerThread(Iterator[T]):
+class PerThread[T](Iterator[T]):
     """An iterator that threads can share: each advances a generator of its own."""
 
-    def __init__(self, create: Callable[[], Generator[T, None, None]]) -> None:
+    def __init__(self, create: Callable[[], Generator[T]]) -> None:
         self._create = create
         self._generators = {threading.current_thread(): create()}  # checks the arguments now
         self._closed = False
@@ -129,8 +128,8 @@ class Driver(abc.ABC):
                 log.info("%s", to_str(event.text))
         return done
 
-    async def result(self, future: CData, copy: Callable[[CData], T],
-                     timeout: float = math.inf) -> T:
+    async def result[T](self, future: CData, copy: Callable[[CData], T],
+                        timeout: float = math.inf) -> T:
         """Waits for a C future, copies its result and destroys it, also after a TimeoutError."""
         deadline = time.monotonic() + timeout
         try:
@@ -203,12 +202,12 @@ class ThreadDriver(Driver):
             self._callers.remove(threading.current_thread())
         raise AssertionError("an operation awaited something other than its driver")
 
-    def iterate(self, stream: AsyncIterator[T]) -> Generator[T, None, None]:
+    def iterate[T](self, stream: AsyncIterator[T]) -> Generator[T]:
         with contextlib.suppress(StopAsyncIteration):
             while True:
                 yield self.run(stream.__anext__)
 
-    def share(self, create: Callable[[], AsyncIterator[T]]) -> Iterator[T]:
+    def share[T](self, create: Callable[[], AsyncIterator[T]]) -> Iterator[T]:
         return PerThread(lambda: self.iterate(create()))
 
     def caller(self) -> object:
@@ -267,7 +266,7 @@ class LoopDriver(Driver):
         self._attach()
         return await operation()
 
-    async def iterate(self, stream: AsyncIterator[T]) -> AsyncIterator[T]:
+    async def iterate[T](self, stream: AsyncIterator[T]) -> AsyncIterator[T]:
         with contextlib.suppress(StopAsyncIteration):
             while True:
                 yield await self.run(stream.__anext__)

@@ -2,13 +2,9 @@
 
 import functools
 from collections.abc import AsyncIterator, Callable, Coroutine, Iterator
-from typing import Any, Concatenate, ParamSpec, Protocol, Self, TypeVar, cast, overload
+from typing import Any, Concatenate, Protocol, Self, cast, overload
 
 from ._driver import Driver, LoopDriver, ThreadDriver
-
-P = ParamSpec("P")
-T = TypeVar("T")
-T_co = TypeVar("T_co", covariant=True)
 
 
 class Resource:
@@ -55,21 +51,23 @@ class Async(Resource):
         await self.close()
 
 
-class Operation(Protocol[P, T_co]):
+class Operation[**P, T](Protocol):
     @overload
-    def __get__(self, instance: Blocking, owner: Any) -> Callable[P, T_co]: ...
+    def __get__(self, instance: Blocking, owner: Any) -> Callable[P, T]: ...
     @overload
-    def __get__(self, instance: Async, owner: Any) -> Callable[P, Coroutine[Any, Any, T_co]]: ...
+    def __get__(self, instance: Async, owner: Any) -> Callable[P, Coroutine[Any, Any, T]]: ...
 
 
-class Stream(Protocol[P, T_co]):
+class Stream[**P, T](Protocol):
     @overload
-    def __get__(self, instance: Blocking, owner: Any) -> Callable[P, Iterator[T_co]]: ...
+    def __get__(self, instance: Blocking, owner: Any) -> Callable[P, Iterator[T]]: ...
     @overload
-    def __get__(self, instance: Async, owner: Any) -> Callable[P, AsyncIterator[T_co]]: ...
+    def __get__(self, instance: Async, owner: Any) -> Callable[P, AsyncIterator[T]]: ...
 
 
-def operation(method: Callable[Concatenate[Any, P], Coroutine[Any, Any, T]]) -> Operation[P, T]:
+def operation[**P, T](
+    method: Callable[Concatenate[Any, P], Coroutine[Any, Any, T]],
+) -> Operation[P, T]:
     @functools.wraps(method)
     def call(self: Resource, *args: Any, **kwargs: Any) -> Any:
         return self._driver.run(lambda: method(self, *args, **kwargs))
@@ -77,7 +75,7 @@ def operation(method: Callable[Concatenate[Any, P], Coroutine[Any, Any, T]]) -> 
     return cast("Operation[P, T]", call)
 
 
-def stream(method: Callable[Concatenate[Any, P], AsyncIterator[T]]) -> Stream[P, T]:
+def stream[**P, T](method: Callable[Concatenate[Any, P], AsyncIterator[T]]) -> Stream[P, T]:
     """The generator must not call the library in a `finally` around a yield: that runs unlocked."""
 
     @functools.wraps(method)
@@ -87,7 +85,7 @@ def stream(method: Callable[Concatenate[Any, P], AsyncIterator[T]]) -> Stream[P,
     return cast("Stream[P, T]", call)
 
 
-def shared_stream(method: Callable[Concatenate[Any, P], AsyncIterator[T]]) -> Stream[P, T]:
+def shared_stream[**P, T](method: Callable[Concatenate[Any, P], AsyncIterator[T]]) -> Stream[P, T]:
     """A stream whose generators divide the items among themselves, so threads can share it."""
 
     @functools.wraps(method)

@@ -5,11 +5,11 @@ import math
 import os
 from collections.abc import Mapping
 from pathlib import Path
-from typing import Any, TypeAlias
+from typing import Any
 from uuid import UUID
 
-CData: TypeAlias = Any
-FilePath: TypeAlias = str | os.PathLike[str]
+type CData = Any
+type FilePath = str | os.PathLike[str]
 
 # setup.py generates this module from the C headers.
 ffi: Any = importlib.import_module("columba._declarations").ffi

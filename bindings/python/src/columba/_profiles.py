@@ -2,15 +2,12 @@
 
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
-from typing import TypeVar
 
 from ._account import Account, Conversation, to_conversation
 from ._connection import names
 from ._interface import operation
 from ._models import items
 from ._native import CData, c_fields, c_string, lib, struct, to_fields, to_str
-
-T = TypeVar("T")
 
 
 @dataclass(frozen=True)
@@ -41,8 +38,8 @@ def copy_conversations(future: CData) -> dict[str, Conversation]:
 
 
 class Profiles(Account):
-    async def _in_batches(self, copy: Callable[[CData], dict[str, T]], function: CData,
-                          wanted: list[str]) -> dict[str, T]:
+    async def _in_batches[T](self, copy: Callable[[CData], dict[str, T]], function: CData,
+                             wanted: list[str]) -> dict[str, T]:
         found: dict[str, T] = {}
         distinct = list(map(c_string, dict.fromkeys(wanted)))
         for start in range(0, len(distinct), lib.COLUMBA_BATCH_MAX):

@@ -3,15 +3,14 @@
 from collections.abc import AsyncIterator, Iterable, Mapping
 from dataclasses import dataclass, field
 from datetime import datetime
-from typing import Generic, Literal, TypeAlias, TypeVar
+from typing import Literal
 
 from ._connection import Connection
 from ._interface import operation, stream
 from ._models import enum_name, items, to_time
 from ._native import CData, c_bytes, c_enum, c_string, ffi, lib, struct, to_bytes, to_str
 
-T = TypeVar("T")
-Data: TypeAlias = str | bytes
+type Data = str | bytes
 
 
 @dataclass(frozen=True)
@@ -57,7 +56,7 @@ class Value:
 
 
 @dataclass(frozen=True)
-class Outcome(Generic[T]):
+class Outcome[T]:
     """Of a conditional write. It is true if the write was applied."""
 
     applied: bool
@@ -67,8 +66,8 @@ class Outcome(Generic[T]):
         return self.applied
 
 
-Columns: TypeAlias = Mapping[str, Data] | Iterable[Column]
-Selection: TypeAlias = Iterable[str | Column]
+type Columns = Mapping[str, Data] | Iterable[Column]
+type Selection = Iterable[str | Column]
 
 
 @dataclass(frozen=True)
@@ -89,7 +88,7 @@ class Delete:
     permanently: bool = field(default=False, kw_only=True)
 
 
-def listed(columns: Iterable[T]) -> list[T]:
+def listed[T](columns: Iterable[T]) -> list[T]:
     if isinstance(columns, str | bytes):
         raise TypeError(f"expected a list of columns, such as [{columns!r}]")
     return list(columns)
