@@ -1,8 +1,8 @@
 module gatewaytest
 
-go 1.19
+go 1.27
 
 require (
-	connectrpc.com/connect v1.14.0
-	google.golang.org/protobuf v1.33.0
+	connectrpc.com/connect v1.21.1
+	google.golang.org/protobuf v1.36.12
 )
