@@ -9,7 +9,7 @@
   <properties>
     <!-- The script `build` puts the native library here, and then runs Maven. -->
     <columba.output>${project.basedir}/../../build/kotlin</columba.output>
-    <kotlin.version>2.4.21</kotlin.version>
+    <kotlin.version>2.5.0</kotlin.version>
     <!-- The Android Gradle plugin 9 brings Kotlin 2.2, which reads libraries of at most 2.3. -->
     <kotlin.compiler.languageVersion>2.2</kotlin.compiler.languageVersion>
     <kotlin.compiler.apiVersion>2.2</kotlin.compiler.apiVersion>
@@ -104,23 +104,23 @@
       </plugin>
       <plugin>
         <artifactId>maven-resources-plugin</artifactId>
-        <version>3.3.1</version>
+        <version>3.5.0</version>
       </plugin>
       <plugin>
         <artifactId>maven-compiler-plugin</artifactId>
-        <version>3.13.0</version>
+        <version>3.16.0</version>
       </plugin>
       <plugin>
         <artifactId>maven-dependency-plugin</artifactId>
-        <version>3.8.1</version>
+        <version>3.11.0</version>
       </plugin>
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
-        <version>3.5.2</version>
+        <version>3.7.0</version>
       </plugin>
       <plugin>
         <artifactId>maven-jar-plugin</artifactId>
-        <version>3.4.2</version>
+        <version>3.5.1</version>
         <executions>
           <!-- The same classes without the Linux library, for applications that build their own. -->
           <execution>
@@ -141,7 +141,7 @@
         <!-- tests/kotlin/build runs its check. -->
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>animal-sniffer-maven-plugin</artifactId>
-        <version>1.28</version>
+        <version>1.30.0</version>
         <configuration>
           <signature>
             <groupId>net.sf.androidscents.signature</groupId>
@@ -152,7 +152,7 @@
       </plugin>
       <plugin>
         <artifactId>maven-install-plugin</artifactId>
-        <version>3.1.3</version>
+        <version>3.2.0</version>
       </plugin>
     </plugins>
   </build>

@@ -10,7 +10,7 @@
     <dependency>
       <groupId>com.guardsquare</groupId>
       <artifactId>proguard-base</artifactId>
-      <version>7.7.0</version>
+      <version>7.10.0</version>
     </dependency>
     <!-- The classes of API 26, to compile the guide against. -->
     <dependency>
