@@ -61,7 +61,7 @@ export function connect(options: Options): Chat {
     },
     async upload(input, call) {
       if (input.conversation === undefined && input.toUser === undefined) return upload(transport, {}, input, call);
-      const recipient = recipientOf(input as Recipient);
+      const recipient = recipientOf(input);
       return upload(transport, { [recipient.case]: recipient.value }, input, call);
     },
     download: (input, call) => download(transport, input, call),

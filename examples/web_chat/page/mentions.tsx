@@ -25,7 +25,7 @@ interface Suggestions {
   takeKey(event: KeyboardEvent): boolean;
 }
 
-export function useSuggestions(field: RefObject<HTMLTextAreaElement>, members: string[]): Suggestions {
+export function useSuggestions(field: RefObject<HTMLTextAreaElement | null>, members: string[]): Suggestions {
   const { profiles } = useApp();
   const [{ typed, selected }, setState] = useState<{ typed?: string; selected: number }>({ selected: 0 });
   const fits = (user: string) => [user, profiles.of(user).name].some((name) => name.toLowerCase().startsWith(typed!.toLowerCase()));

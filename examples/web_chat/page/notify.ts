@@ -56,7 +56,7 @@ export function useNotifications({ items, loading }: List<Conversation>): Notifi
   const isSupported = "Notification" in window && "serviceWorker" in navigator;
   const [permission, setPermission] = useState<Notifications["state"]>(isSupported ? Notification.permission : "unsupported");
   const [reach, setReach] = useState<Notifications["state"]>("granted");
-  const announced = useRef<Announced>();
+  const announced = useRef<Announced>(undefined);
   const badge = items.reduce((sum, entry) => sum + badgeOf(entry), 0);
 
   useEffect(() => {

@@ -1,6 +1,6 @@
 // For webkit.py, which puts this before the device's worker. It stands in for the synchronous file
 // handles that WebKitGTK lacks: a file is in memory, and each change copies it to the test's server.
-/* global FILE_SERVER, FileSystemFileHandle */
+/* global FILE_SERVER */
 FileSystemFileHandle.prototype.createSyncAccessHandle = async function () {
   const request = (method, body) => {
     const exchange = new XMLHttpRequest();

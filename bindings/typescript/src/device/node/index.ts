@@ -20,7 +20,7 @@ async function run(settings: Settings, calls: Calls): Promise<void> {
   // Some of the program's own flags, such as --input-type, are invalid for a worker.
   const worker = new Worker(new URL("./worker.js", import.meta.url), { workerData, execArgv: [] });
   worker.on("message", (output: Output) => calls.receive(output, (request) => worker.postMessage(request)));
-  worker.on("error", (error) => calls.end(new DeviceError("INTERNAL", `the device's worker failed: ${error.stack}`)));
+  worker.on("error", (error: Error) => calls.end(new DeviceError("INTERNAL", `the device's worker failed: ${error.stack}`)));
   void calls.ended.then(() => worker.postMessage("close"));
   await new Promise((exited) => worker.on("exit", exited));
 }
