@@ -27,6 +27,11 @@ elseif(COLUMBA_FUZZ)
     target_compile_options(columba_options INTERFACE
         -fsanitize-coverage=inline-8bit-counters,pc-table)
 endif()
+if(CMAKE_C_COMPILER_ID STREQUAL GNU)
+    # GCC would turn a malloc of a struct that is then initialised into a calloc, which escapes the
+    # faults that tests inject into malloc.
+    target_compile_options(columba_options INTERFACE -fno-builtin-malloc)
+endif()
 if(CMAKE_C_COMPILER_ID MATCHES Clang)
     # Debian 12's valgrind cannot read the DWARF 5 of its clang.
     target_compile_options(columba_options INTERFACE -fdebug-default-version=4)
