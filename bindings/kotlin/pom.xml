@@ -116,7 +116,7 @@
       </plugin>
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
-        <version>3.7.0</version>
+        <version>3.6.1</version>
       </plugin>
       <plugin>
         <artifactId>maven-jar-plugin</artifactId>
@@ -141,7 +141,7 @@
         <!-- tests/kotlin/build runs its check. -->
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>animal-sniffer-maven-plugin</artifactId>
-        <version>1.30.0</version>
+        <version>1.29.1</version>
         <configuration>
           <signature>
             <groupId>net.sf.androidscents.signature</groupId>
