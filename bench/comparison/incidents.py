@@ -55,7 +55,7 @@ def join(nodes: Nodes, plan: Plan) -> None:
 INCIDENTS = (
     Incident("calm", "None", lambda *_: None),
     Incident("kill", "A node is killed", lambda nodes, _: nodes.control("kill", 2)),
-    Incident("return", "That node returns", lambda nodes, _: nodes.control("start", 2)),
+    Incident("return", "A killed node returns", lambda nodes, _: nodes.control("start", 2)),
     Incident("restart", "A node restarts gracefully", restart),
     Incident("freeze", "A node freezes", lambda nodes, plan: stall(nodes, plan.seconds)),
     Incident("stutter", "A node runs for 100 ms of every 400", stutter),

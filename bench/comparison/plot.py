@@ -3,6 +3,7 @@
 import html
 import itertools
 import math
+import statistics
 from collections.abc import Iterator
 from typing import NamedTuple
 
@@ -86,7 +87,11 @@ def curve(points: list[Point], x: Axis, y: Axis, colour: str) -> Iterator[str]:
     p50 = [(x.at(point.rate), y.at(point.p50_ms)) for point in reached]
     p99 = [(x.at(point.rate), y.at(point.p99_ms)) for point in reached]
     for places, style, fill in ((p50, DASHED, "white"), (p99, 'stroke-width="2"', colour)):
-        yield line(places, colour, style)
+        medians = [
+            (cx, statistics.median(cy for _, cy in rounds))
+            for cx, rounds in itertools.groupby(places, key=lambda place: place[0])
+        ]
+        yield line(medians, colour, style)
         for cx, cy in places:
             yield f'<circle cx="{cx}" cy="{cy}" r="3.5" fill="{fill}" stroke="{colour}"/>'
     for point in points:
