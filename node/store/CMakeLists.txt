@@ -38,11 +38,6 @@ if(COLUMBA_ROCKSDB)
             rocksdb/compaction/rocksdb_upkeep.cc rocksdb/hooks/rocksdb_external.cc
             PROPERTY COMPILE_OPTIONS -fno-sanitize=vptr,function)
     endif()
-    set_property(SOURCE rocksdb/hooks/rocksdb_blocks.cc rocksdb/hooks/rocksdb_prefetch.cc
-        rocksdb/hooks/rocksdb_write_back.cc
-        rocksdb/hooks/rocksdb_external.cc
-        APPEND # for clang-tidy, as below
-        PROPERTY COMPILE_OPTIONS -std=gnu++${CMAKE_CXX_STANDARD})
     target_compile_definitions(columba_store_rocksdb INTERFACE COLUMBA_HAS_ROCKSDB)
     set(engine_libs columba_store_locked columba_store_rocksdb)
 else()
@@ -76,8 +71,6 @@ if(COLUMBA_ROCKSDB)
     if(COLUMBA_TESTS AND NOT COLUMBA_SANITIZE)
         columba_program(test_rocksdb_handles SOURCES rocksdb/hooks/rocksdb_handles_check.cc
             LIBS columba_rocksdb)
-        # For clang-tidy, whose default is older: CMake omits a standard that is the compiler's own.
-        target_compile_options(test_rocksdb_handles PRIVATE -std=gnu++${CMAKE_CXX_STANDARD})
         add_test(NAME rocksdb_handles COMMAND test_rocksdb_handles)
     endif()
     if(COLUMBA_TESTS)
