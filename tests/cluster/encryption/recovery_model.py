@@ -311,7 +311,8 @@ class Model:
         for user in self.users:
             self.reopen(user)
         for user in self.users:
-            for device in user.devices:
+            for number, device in enumerate(user.devices, 1):
+                print(f"checking device {number} of {user.name}")
                 until(partial(self.lacks, user, device), set())
                 device("syncArchive")
 
