@@ -460,10 +460,23 @@ static void branch(struct archive *archive, bool is_taken, const archive_step *s
     }
 }
 
+/* Sharing is a sync that names a device. That device has no keys for earlier messages, so its first
+ * load must find those of a catch-up or a recovery too. */
+static void sync_end(struct archive *archive)
+{
+    static const archive_step steps[] = {keys_fetch, entry_keys_give, key_give, run_done};
+    if (archive->run.devices.name[0] == '\0') {
+        run_done(archive);
+    } else {
+        archive->run.steps = steps;
+        run_next(archive);
+    }
+}
+
 /* After a first save, so that a recovery that keeps failing does not stop the backup. */
 static void recovery_continue(struct archive *archive)
 {
-    static const archive_step steps[] = {archive_recover, SAVING, snapshots_renew, run_done};
+    static const archive_step steps[] = {archive_recover, SAVING, snapshots_renew, sync_end};
     const struct archive_state state = archive_file_state(run_file_begin(archive, DATABASE_READ));
     branch(archive, state.recovery != RECOVERY_NONE, steps);
 }
@@ -472,7 +485,7 @@ static void recovery_continue(struct archive *archive)
 static void gap_close(struct archive *archive)
 {
     static const archive_step steps[] = {archive_catch_up, SAVING, recovery_continue,
-                                         snapshots_renew, run_done};
+                                         snapshots_renew, sync_end};
     const bool has_gap = archive_file_last_checkpoint(run_file_begin(archive, DATABASE_READ)) > 0;
     branch(archive, has_gap && archive->run.future != NULL, steps);
 }
@@ -518,9 +531,7 @@ static const archive_step recovering[] = {
     NULL,        head_check,     key_compare, merge_branch,    key_keep_to_recover,
     trust_check, old_copy_check, LOADING,     archive_recover, load_done};
 static const archive_step syncing[] = {OPENING,           SAVING,          gap_close,
-                                       recovery_continue, snapshots_renew, run_done};
-static const archive_step sharing[] = {OPENING,         SAVING,   keys_fetch,
-                                       entry_keys_give, key_give, run_done};
+                                       recovery_continue, snapshots_renew, sync_end};
 static const archive_step catching_up[] = {archive_catch_up, run_done};
 static const archive_step forgetting[] = {key_read, recovery_key_erase, run_done};
 static const archive_step deleting[] = {key_read, old_copy_check, old_copy_load, DELETING};
@@ -705,7 +716,7 @@ struct columba_future *columba_archive_share(struct columba_store *store, const 
     struct columba_future *future = call_begin_own(store == NULL ? NULL : store->client, call);
     struct slice name;
     if (call_is_begun(future) && call_name(future, "device", device, &name) &&
-        run_begin(store, future, sharing, call)) {
+        run_begin(store, future, syncing, call)) {
         memcpy(store->archive->run.devices.name, name.data, name.size);
         run_next(store->archive);
     }

@@ -5,8 +5,8 @@
  * A *round* gathers the ciphertexts that the store lacks from each conversation's history
  * (missed.h), and replays every snapshot of the other devices over them (escrow.h). Senders encrypt
  * for this device only once it is listed, so there are three rounds: at once, when it is listed,
- * and after a grace period for senders that had not noticed. Each call of sync adds one. A round
- * that is dropped begins again, without the histories and texts that it had finished.
+ * and after a grace period for senders that had not noticed. Each call of sync or share adds one. A
+ * round that is dropped begins again, without the histories and texts that it had finished.
  *
  * A single round also serves for an archive that the store merges, and for the checkpoints that
  * this device has made at a gap (checkpoint.h).

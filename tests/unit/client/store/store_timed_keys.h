@@ -72,6 +72,7 @@ static inline int keys_end(void **state)
     world.open.secure = NULL;
     files_remove("alice.keys");
     files_remove("bob.keys");
+    files_remove("laptop.keys");
     return world_end(state);
 }
 

@@ -589,6 +589,68 @@ static void a_lost_devices_snapshots_go_some_time_after_it_is_removed(void **sta
     assert_int_equal(snapshot_count(), 1);
 }
 
+/* ---- sharing: the clock stands still, so the store has done nothing by itself ---- */
+
+static void bob_says(const char *text)
+{
+    const struct columba_message_send send = {
+        .to = "garden", .body = text, .body_bytes = strlen(text)};
+    ENDS(columba_secure_send(bob, &send, NULL), OK);
+}
+
+/* The laptop then takes the phone's place, so the phone saves nothing later. */
+static void phone_shares_with_new_laptop(void)
+{
+    char name[128];
+    snprintf(name, sizeof(name), "%s/laptop.keys", folder);
+    struct columba_secure *laptop = columba_secure_open(
+        client, &(struct columba_secure_new){.path = name, .user = "alice", .device = "laptop"},
+        NULL);
+    struct columba_future *person = columba_secure_person(laptop, NULL, NULL);
+    settle();
+    const char *digits = columba_future_secure_person(person)->digits;
+    ENDS(columba_secure_link(world.open.secure, "laptop", digits, NULL), OK);
+    columba_future_destroy(person);
+    ENDS(columba_archive_share(store, "laptop", NULL), OK);
+    device_closes();
+    columba_secure_close(world.open.secure);
+    files_remove("alice");
+    world.open.secure = laptop;
+    world.open.device = "laptop";
+    device_opens();
+    ENDS(columba_archive_join(store, NULL, NULL), OK);
+}
+
+static void a_shared_archive_has_what_was_sent_between_a_recovery_and_the_reset(void **state)
+{
+    (void)state;
+    alice_says("first");
+    archive_begins();
+    ENDS(columba_archive_sync(store, NULL), OK);
+    device_is_replaced();
+    ENDS(columba_archive_join(store, key, NULL), OK);
+    bob_says("between");
+    ENDS(columba_secure_reset(world.open.secure, NULL), OK);
+    assert_int_equal(found("between"), 0);
+    phone_shares_with_new_laptop();
+    assert_int_equal(found("between"), 1);
+}
+
+static void a_shared_archive_has_what_was_sent_during_a_gap(void **state)
+{
+    (void)state;
+    alice_says("first");
+    archive_begins();
+    device_closes();
+    bob_says("missed");
+    group_event_count--;
+    node->has_gap = true;
+    device_opens_unseen();
+    assert_int_equal(found("missed"), 0);
+    phone_shares_with_new_laptop();
+    assert_int_equal(found("missed"), 1);
+}
+
 /* ---- calls ---- */
 
 static bool has_only_removed_rows_at_first(struct fake_node *whose, const struct message *request,
@@ -762,6 +824,8 @@ int test_store_timed_archive(void)
         ARCHIVE_TEST(a_lost_devices_snapshots_go_some_time_after_it_is_removed),
         ARCHIVE_TEST(a_failing_recovery_neither_stops_saving_nor_purges),
         ARCHIVE_TEST(a_message_is_not_trimmed_before_it_is_saved),
+        ARCHIVE_TEST(a_shared_archive_has_what_was_sent_between_a_recovery_and_the_reset),
+        ARCHIVE_TEST(a_shared_archive_has_what_was_sent_during_a_gap),
         ARCHIVE_TEST(calls_go_one_at_a_time_and_say_what_is_wrong),
         ARCHIVE_TEST(a_call_without_memory_says_so_and_can_be_repeated),
         ARCHIVE_TEST(no_memory_for_an_entry_is_not_taken_for_damage),
