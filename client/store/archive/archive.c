@@ -465,11 +465,11 @@ static void branch(struct archive *archive, bool is_taken, const archive_step *s
 static void sync_end(struct archive *archive)
 {
     static const archive_step steps[] = {keys_fetch, entry_keys_give, key_give, run_done};
-    if (archive->run.devices.name[0] == '\0') {
-        run_done(archive);
-    } else {
+    if (run_is_sharing(&archive->run)) {
         archive->run.steps = steps;
         run_next(archive);
+    } else {
+        run_done(archive);
     }
 }
 

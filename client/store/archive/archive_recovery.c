@@ -306,11 +306,25 @@ static void single_round_end(struct archive *archive)
     }
 }
 
+/* A conversation that can never be read must not keep the archive from the user's other devices.
+ * The recovery and the checkpoints stay due either way. */
+static void round_fail(struct archive *archive)
+{
+    const struct run *run = &archive->run;
+    COLUMBA_ASSERT(run->round.error.code != COLUMBA_ERROR_OK);
+    if (run_is_sharing(run) && run->round.retryable_errors == 0) {
+        run_round_clear(archive);
+        run_next(archive);
+    } else {
+        run_fail(archive, (enum columba_error)run->round.error.code, run->round.error.text);
+    }
+}
+
 static void round_end(struct archive *archive)
 {
     const struct run *run = &archive->run;
     if (run->round.error.code != COLUMBA_ERROR_OK) {
-        run_fail(archive, (enum columba_error)run->round.error.code, run->round.error.text);
+        round_fail(archive);
         return;
     }
     if (run->round.kind != ROUND_RECOVERY) {

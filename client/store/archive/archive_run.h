@@ -96,6 +96,11 @@ struct archive {
     } run;
 };
 
+static inline bool run_is_sharing(const struct run *run)
+{
+    return run->devices.name[0] != '\0';
+}
+
 /* Between two rounds of one run. */
 void run_round_clear(struct archive *archive);
 void run_drop(struct archive *archive);

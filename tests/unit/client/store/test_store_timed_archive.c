@@ -651,6 +651,21 @@ static void a_shared_archive_has_what_was_sent_during_a_gap(void **state)
     assert_int_equal(found("missed"), 1);
 }
 
+static void an_unreadable_conversation_does_not_prevent_sharing(void **state)
+{
+    (void)state;
+    alice_says("first");
+    archive_begins();
+    ENDS(columba_archive_sync(store, NULL), OK);
+    device_is_replaced();
+    ENDS(columba_secure_reset(world.open.secure, NULL), OK);
+    ENDS(columba_archive_join(store, key, NULL), OK);
+    world.refusals[MESSAGE_HISTORY_READ].error = ERR_FORBIDDEN;
+    ENDS(columba_archive_sync(store, NULL), FORBIDDEN);
+    phone_shares_with_new_laptop();
+    assert_int_equal(found("first"), 1);
+}
+
 /* ---- calls ---- */
 
 static bool has_only_removed_rows_at_first(struct fake_node *whose, const struct message *request,
@@ -826,6 +841,7 @@ int test_store_timed_archive(void)
         ARCHIVE_TEST(a_message_is_not_trimmed_before_it_is_saved),
         ARCHIVE_TEST(a_shared_archive_has_what_was_sent_between_a_recovery_and_the_reset),
         ARCHIVE_TEST(a_shared_archive_has_what_was_sent_during_a_gap),
+        ARCHIVE_TEST(an_unreadable_conversation_does_not_prevent_sharing),
         ARCHIVE_TEST(calls_go_one_at_a_time_and_say_what_is_wrong),
         ARCHIVE_TEST(a_call_without_memory_says_so_and_can_be_repeated),
         ARCHIVE_TEST(no_memory_for_an_entry_is_not_taken_for_damage),
