@@ -89,6 +89,8 @@ if(NOT is_slowed)
     columba_sim_test(sim_large 6 1 1 --nodes 150 --minutes 0.25 --with ring,outages,erase)
     columba_sim_test(sim_large_ring 6 1 1 --nodes 48 --minutes 0.5 --with ring,erase)
     columba_tests_compute(sim_large sim_large_ring)
+    # It takes minutes of CPU, and shares the cores with whole clusters.
+    set_tests_properties(sim_large PROPERTIES TIMEOUT 1800)
 endif()
 add_test(NAME sim_usage COMMAND columba-sim --seeds none)
 columba_tests_compute(sim sim_more sim_healing)
