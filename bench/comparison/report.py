@@ -126,6 +126,15 @@ def statistic(row: Row, turns: list[Turn]) -> str:
     return few.get(rounds, f"Median of {rounds} rounds")
 
 
+def statistics_of(row: Row, groups: dict[str, list[Turn]]) -> str:
+    """Names each contender whose statistic differs from the first one's."""
+    (_, first), *others = (
+        (name, text) for name, own in groups.items() if (text := statistic(row, own))
+    )
+    exceptions = (f"{name}: {text.lower()}" for name, text in others if text != first)
+    return "; ".join([first, *exceptions])
+
+
 def ratio(row: Row, first: list[Turn], other: list[Turn]) -> str:
     """Of the medians, so that it follows from the columns beside it."""
     ours, theirs = values(row, first), values(row, other)
@@ -146,11 +155,11 @@ def figures(rows: list[Row], turns: list[Turn]) -> str:
         return ""
     first, *others = groups
     return table(
-        ["Measure", "Value", *groups, *(f"{first} ÷ {other}" for other in others)],
+        ["Measure", "Statistic", *groups, *(f"{first} ÷ {other}" for other in others)],
         [
             [
                 title(row, rows),
-                distinct(statistic(row, group) for group in groups.values()),
+                statistics_of(row, groups),
                 *(cell(row, group) for group in groups.values()),
                 *(ratio(row, groups[first], groups[other]) for other in others),
             ]
