@@ -190,6 +190,13 @@ def distinct(texts: Iterable[str]) -> str:
     return "; ".join(dict.fromkeys(filter(None, texts)))
 
 
+def rounds_of(turns: list[Turn]) -> str:
+    """Names each contender that ran another number of rounds than the first."""
+    (_, first), *others = ((name, len(own)) for name, own in by_contender(turns).items())
+    exceptions = (f"{count} for {name}" for name, count in others if count != first)
+    return ", but ".join(filter(None, (str(first), " and ".join(exceptions))))
+
+
 def notes(turns: list[Turn]) -> Iterator[str]:
     runs = len({turn.run for turn in turns})
     yield (
@@ -202,7 +209,7 @@ def notes(turns: list[Turn]) -> Iterator[str]:
         yield f"- **{name}**: {distinct(turn.build for turn in own) or 'did not start'}{commit}."
     for scenario in dict.fromkeys(turn.scenario for turn in turns):
         own = of_scenario(turns, scenario)
-        rounds = distinct(str(len(group)) for group in by_contender(own).values())
+        rounds = rounds_of(own)
         yield f"- `{scenario}`: {distinct(turn.workload for turn in own)}. Rounds: {rounds}."
         for turn in own:
             if failure := " ".join(turn.failure.split()):
