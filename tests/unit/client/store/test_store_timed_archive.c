@@ -598,8 +598,7 @@ static void bob_says(const char *text)
     ENDS(columba_secure_send(bob, &send, NULL), OK);
 }
 
-/* The laptop then takes the phone's place, so the phone saves nothing later. */
-static void phone_shares_with_new_laptop(void)
+static struct columba_secure *laptop_link(void)
 {
     char name[128];
     snprintf(name, sizeof(name), "%s/laptop.keys", folder);
@@ -611,6 +610,13 @@ static void phone_shares_with_new_laptop(void)
     const char *digits = columba_future_secure_person(person)->digits;
     ENDS(columba_secure_link(world.open.secure, "laptop", digits, NULL), OK);
     columba_future_destroy(person);
+    return laptop;
+}
+
+/* The laptop then takes the phone's place, so the phone saves nothing later. */
+static void phone_shares_with_new_laptop(void)
+{
+    struct columba_secure *laptop = laptop_link();
     ENDS(columba_archive_share(store, "laptop", NULL), OK);
     device_closes();
     columba_secure_close(world.open.secure);
@@ -636,9 +642,8 @@ static void a_shared_archive_has_what_was_sent_between_a_recovery_and_the_reset(
     assert_int_equal(found("between"), 1);
 }
 
-static void a_shared_archive_has_what_was_sent_during_a_gap(void **state)
+static void phone_misses_a_message_in_a_gap(void)
 {
-    (void)state;
     alice_says("first");
     archive_begins();
     device_closes();
@@ -647,6 +652,12 @@ static void a_shared_archive_has_what_was_sent_during_a_gap(void **state)
     node->has_gap = true;
     device_opens_unseen();
     assert_int_equal(found("missed"), 0);
+}
+
+static void a_shared_archive_has_what_was_sent_during_a_gap(void **state)
+{
+    (void)state;
+    phone_misses_a_message_in_a_gap();
     phone_shares_with_new_laptop();
     assert_int_equal(found("missed"), 1);
 }
@@ -664,6 +675,28 @@ static void an_unreadable_conversation_does_not_prevent_sharing(void **state)
     ENDS(columba_archive_sync(store, NULL), FORBIDDEN);
     phone_shares_with_new_laptop();
     assert_int_equal(found("first"), 1);
+}
+
+static void a_retryable_error_in_a_conversation_fails_a_share(void **state)
+{
+    (void)state;
+    phone_misses_a_message_in_a_gap();
+    columba_secure_close(laptop_link());
+    world.refusals[MESSAGE_HISTORY_READ].error = ERR_UNAVAILABLE;
+    ENDS(columba_archive_share(store, "laptop", NULL), UNAVAILABLE);
+}
+
+static void a_conversation_that_a_share_left_out_is_caught_up_later(void **state)
+{
+    (void)state;
+    phone_misses_a_message_in_a_gap();
+    columba_secure_close(laptop_link());
+    world.refusals[MESSAGE_HISTORY_READ].error = ERR_FORBIDDEN;
+    ENDS(columba_archive_share(store, "laptop", NULL), OK);
+    assert_int_equal(found("missed"), 0);
+    world.refusals[MESSAGE_HISTORY_READ].error = COLUMBA_OK;
+    ENDS(columba_archive_sync(store, NULL), OK);
+    assert_int_equal(found("missed"), 1);
 }
 
 /* ---- calls ---- */
@@ -842,6 +875,8 @@ int test_store_timed_archive(void)
         ARCHIVE_TEST(a_shared_archive_has_what_was_sent_between_a_recovery_and_the_reset),
         ARCHIVE_TEST(a_shared_archive_has_what_was_sent_during_a_gap),
         ARCHIVE_TEST(an_unreadable_conversation_does_not_prevent_sharing),
+        ARCHIVE_TEST(a_retryable_error_in_a_conversation_fails_a_share),
+        ARCHIVE_TEST(a_conversation_that_a_share_left_out_is_caught_up_later),
         ARCHIVE_TEST(calls_go_one_at_a_time_and_say_what_is_wrong),
         ARCHIVE_TEST(a_call_without_memory_says_so_and_can_be_repeated),
         ARCHIVE_TEST(no_memory_for_an_entry_is_not_taken_for_damage),
