@@ -40,6 +40,8 @@ READS = """GetIdentity GetHistory GetFileLink ListFiles GetInbox GetReceipts Get
 # Typing stores nothing, and Sync confirms only what its cursor names. An erasure has no call time,
 # and only the check of its connection protects it.
 WITHOUT_OPPOSITE = "SendTyping Sync Erase SubmitErasure"
+# ClearTable needs another request for more.
+STEP_PARTITIONS_MAX = 128
 
 
 class Clock:
@@ -72,10 +74,17 @@ class Call:
             self.fields["idempotencyKey"] = clock.key()
 
     def attempt(self) -> HTTPResponse:
+        """A call that takes several steps has its outcome in the last one."""
+        response = self.step()
+        while response.status == 200 and (cursor := json.loads(response.body).get("next")):
+            response = self.step(cursor=cursor)
+        return response
+
+    def step(self, **position: str) -> HTTPResponse:
         def final_response() -> HTTPResponse | bool:
             response = post(
                 self.method,
-                json.dumps(self.fields),
+                json.dumps(self.fields | position),
                 self.caller.token,
                 {CALL_TIME: str(self.time_ms)},
                 self.caller.service,
@@ -368,10 +377,17 @@ class Repeats(Case):
         self.assertEqual(scenario.state()["contacts"][0]["rule"], "CONTACT_RULE_ALLOWED")
 
     def test_a_clearing_that_leaves_a_later_row_says_so(self) -> None:
-        scenario = self.scenario("ClearTable")
-        scenario.first.begin()
-        scenario.later()
-        response = scenario.first.attempt()
+        def put(partition: str) -> None:
+            columns = [{"name": "n", "text": "1"}]
+            Call(server, "PutRow", table=table, partition=partition, row="r", columns=columns)()
+
+        table = unique("table")
+        for number in range(STEP_PARTITIONS_MAX + 1):
+            put(f"earlier{number}")
+        clear = Call(server, "ClearTable", table=table, confirm=table)
+        clear.begin()
+        put("later")
+        response = clear.attempt()
         self.assert_error(response, 409, "aborted", "rows with later timestamps remain")
         self.assertNotIn(NEXT_CALL_TIME, response.headers)
 
