@@ -40,7 +40,7 @@ READS = """GetIdentity GetHistory GetFileLink ListFiles GetInbox GetReceipts Get
 # Typing stores nothing, and Sync confirms only what its cursor names. An erasure has no call time,
 # and only the check of its connection protects it.
 WITHOUT_OPPOSITE = "SendTyping Sync Erase SubmitErasure"
-# ClearTable needs another request for more.
+# One ClearTable request covers at most this many partitions.
 STEP_PARTITIONS_MAX = 128
 
 
