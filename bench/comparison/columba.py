@@ -17,25 +17,6 @@ from .command import ROOT, Failure, attempt, run, say
 
 SCRIPT = "cluster-scripts/columba-cluster"
 MAINTENANCE_MAX_S = 1200
-# The defaults of these releases rely on the page cache, which `chat` evicts, so they are tuned for
-# it. A number is a share of --memory. Later releases get nothing but their memory_limit.
-TUNED: dict[str, dict[str, float | str]] = {
-    "0.2": {
-        "block_cache_size": 5 / 12,  # its history cache holds no members or inboxes
-        "history_cache_size": 1 / 8,
-        "memtable_size": 1 / 16,
-        "background_write_rate": "5MiB",
-        "repair_rate": "2MiB",
-    },
-    "0.3": {
-        "block_cache_size": 1 / 12,
-        "history_cache_size": 7 / 12,
-        "memtable_size": 1 / 10,
-        "background_write_rate": "20MiB",
-        "repair_rate": "2MiB",
-        "direct_reads": "true",
-    },
-}
 UNTHROTTLED_RATE = "1GiB"
 TAKEOVER_DELAY_MIN = "100ms"
 
@@ -205,9 +186,6 @@ class Nodes:
     def budget(self, memory_mib: int) -> None:
         # The limit covers memtables and full queues too.
         self.configure("memory_limit", f"{2 * memory_mib}MiB")
-        release = self.call("columbad", "--version").split()[1].rpartition(".")[0]
-        for key, value in TUNED.get(release, {}).items():
-            self.configure(key, value if isinstance(value, str) else f"{memory_mib * value:.0f}MiB")
 
     def configure_new_nodes(self, memory_limit: str) -> None:
         extra = self.folder.parent / "extra.yaml"

@@ -268,7 +268,6 @@ on what each option may be.
   memtable_size: auto # 256MiB  # 1MiB to 16GiB
   block_cache_size: auto # 612MiB  # 1MiB to 1TiB
   history_cache_size: auto # 3061MiB  # 0B to 1TiB
-  direct_reads: false  # false, true
   background_write_rate: 64MiB  # 1MiB to 64GiB
   disk_reserve: 0B  # 0B to 1TiB
   stream_rate: 0B  # 0B to 64GiB

@@ -13,7 +13,6 @@
 #include "base/s3/role.h"
 #include "base/s3_address.h"
 #include "node/shell/config/config_file.h"
-#include "node/shell/config/config_legacy.h"
 #include "node/shell/config/machine_cores.h"
 #include "node/shell/config/machine_memory.h"
 #include "node/shell/config/memory_plan.h"
@@ -289,8 +288,7 @@ static enum columba_error quorum_check(struct config_load *load, uint32_t line, 
         possible += nodes < config->factors[i].factor ? nodes : config->factors[i].factor;
     }
     uint32_t quorum = total / 2 + 1;
-    /* The first release started with it, and served the level ONE. The node warns at its start. */
-    if (possible >= quorum || config_legacy_file(load)) {
+    if (possible >= quorum) {
         return COLUMBA_OK;
     }
     return config_fail(
@@ -466,10 +464,9 @@ static enum columba_error send_check_validate(struct config_load *load)
 static enum columba_error config_resolve(struct config_load *load)
 {
     static enum columba_error (*const steps[])(struct config_load *) = {
-        defaults_set,      listen_parse,        nodes_resolve,        factors_resolve,
-        listen_check,      http_listen_check,   limits_check,         replace_check,
-        bootstrap_check,   data_key_check,      audit_check,          backup_s3_check,
-        push_secret_check, send_check_validate, config_legacy_accept,
+        defaults_set,      listen_parse,    nodes_resolve,     factors_resolve,     listen_check,
+        http_listen_check, limits_check,    replace_check,     bootstrap_check,     data_key_check,
+        audit_check,       backup_s3_check, push_secret_check, send_check_validate,
     };
     for (size_t i = 0; i < sizeof steps / sizeof *steps; i++) {
         enum columba_error error = steps[i](load);

@@ -82,7 +82,6 @@ struct config {
     uint64_t container_bytes; /* the cgroup's memory limit at the start; UINT64_MAX: none */
     bool has_nodes;
     bool has_replication;
-    bool is_fanout_lowered;      /* config_legacy.h */
     struct data_keys *data_keys; /* once they were read (key_source.h); NULL: none */
     struct arena arena;          /* owns every text and list above */
 };

@@ -4,7 +4,6 @@
 #include <string.h>
 #include <yaml.h>
 
-#include "node/shell/config/config_legacy.h"
 #include "node/shell/config/option.h"
 #include "node/shell/config/units.h"
 
@@ -193,9 +192,7 @@ static enum columba_error option_read(struct file *file, const struct entry *ent
     const struct option *option = &options[index];
     char allowed[OPTION_TEXT_BYTES];
     option_allowed(option, allowed);
-    /* `columbactl init` writes this key, and scripts for earlier releases append it too. */
-    const bool last_wins = index == CONFIG_backup_journal_ms;
-    if (config->lines[index] != 0 && !last_wins) {
+    if (config->lines[index] != 0) {
         return config_fail(file->load, entry->line, "%s: given twice, first in line %u",
                            option->key, config->lines[index]);
     }
@@ -206,9 +203,6 @@ static enum columba_error option_read(struct file *file, const struct entry *ent
         return wrong_kind(file, entry, allowed);
     }
     enum columba_error error = option_set(option, config, value);
-    if (error == ERR_CONFIGURATION && config_legacy_value(config, index, value)) {
-        return COLUMBA_OK;
-    }
     if (error == ERR_CONFIGURATION) {
         return config_fail(file->load, entry->line, "%s: \"%.200s\" is not allowed; it must be %s",
                            option->key, value, allowed);

@@ -125,8 +125,6 @@
       "Size of the cache of data, index and filter blocks.")                                        \
     X(BYTES, history_cache_bytes, "history_cache_size", "auto", 0, 1024 * CONFIG_GIB, "",                 \
       "Size of the cache of recently read members, inboxes and newest messages. 0: disabled.")     \
-    X(CHOICE, direct_reads, "direct_reads", "false", 0, 0, "false|true",                            \
-      "Has no effect. It is accepted so that older configuration files load.") \
     X(BYTES, background_bytes_per_s, "background_write_rate", "64MiB", 1 * MIB, 64 * CONFIG_GIB, "", \
       "Bytes per second written by flushes and compactions, so that they do not delay commits. The node uses less while clients keep it busy, and up to eight times as much when compaction falls behind. Raise it if the node reports a compaction backlog and the disk has capacity left.") \
     X(BYTES, disk_reserve_bytes, "disk_reserve", "0", 0, 1024 * CONFIG_GIB, "",                     \

@@ -725,15 +725,15 @@ static void names_that_begin_alike_are_not_the_same(void **state)
 static void values_are_read_as_tools_write_them(void **state)
 {
     (void)state;
-    struct config config =
-        parsed("node_name: auto\ndata_directory: d\ndirect_reads: True\ninsecure_listen: yes\n"
-               "audit_members: FALSE\nsandbox: false\nhttp_listen: false\nrack: no\n"
-               "memory_limit: 2Gi\nblock_cache_size: 1.5GiB\nwrite_timeout: 2.5s\n"
-               "drain_timeout: 1m30s\nhints.window: 1h0m0s\nlimits.sessions: 1.5e+06\n"
-               "keyspace.replication: {dc1: 1}\nhints:\nlimits: {requests: 200.0}\n"
-               "join: [db1, 'db2:7412']\npush_command: >\n  relay\n  --quiet\n");
+    struct config config = parsed(
+        "node_name: auto\ndata_directory: d\nsend_check_columns: True\ninsecure_listen: yes\n"
+        "audit_members: FALSE\nsandbox: false\nhttp_listen: false\nrack: no\n"
+        "memory_limit: 2Gi\nblock_cache_size: 1.5GiB\nwrite_timeout: 2.5s\n"
+        "drain_timeout: 1m30s\nhints.window: 1h0m0s\nlimits.sessions: 1.5e+06\n"
+        "keyspace.replication: {dc1: 1}\nhints:\nlimits: {requests: 200.0}\n"
+        "join: [db1, 'db2:7412']\npush_command: >\n  relay\n  --quiet\n");
     assert_string_equal(config.node_name, "auto");
-    assert_true(config.direct_reads && config.insecure_listen && !config.audit_members);
+    assert_true(config.send_check_columns && config.insecure_listen && !config.audit_members);
     assert_int_equal(config.sandbox, SANDBOX_OFF);
     assert_string_equal(config.http_listen, "off");
     assert_string_equal(config.rack, "no");
