@@ -8,8 +8,6 @@
 
 /* A little less than a client waits before it asks another node. */
 #define HELD_UP_MS 2000U
-/* No connection keeps a frame for so long, so its sender's clock is wrong. */
-#define FRAME_AGE_MAX_MS (UINT64_C(24) * 60 * 60 * 1000)
 /* Above a floor, the counter has a step for each millisecond by which a call may be behind it, and
  * then one for each call that is close to it. */
 #define FAR_STEPS (UINT64_C(2) * CLOCK_AHEAD_MAX_MS)
@@ -19,11 +17,8 @@ struct call_time call_time_of(const struct core *core, const struct event *event
 {
     COLUMBA_ASSERT(request_kind_of(event->request.message->type)->repeat == REQUEST_REPEAT_ORDERED);
     const uint64_t called = request_called(event->request.message);
-    const uint64_t stamp = called != 0 ? called : event->clock;
-    const bool is_ahead = hlc_unix_ms(stamp) > core->unix_ms + CLOCK_AHEAD_MAX_MS;
-    const bool is_behind = called == 0 && hlc_unix_ms(stamp) + FRAME_AGE_MAX_MS < core->unix_ms;
-    return (struct call_time){.stamp = is_ahead || is_behind ? 0 : stamp,
-                              .is_of_frame = called == 0};
+    const bool is_ahead = hlc_unix_ms(called) > core->unix_ms + CLOCK_AHEAD_MAX_MS;
+    return (struct call_time){.stamp = is_ahead ? 0 : called};
 }
 
 bool call_is_held_up(const struct core *core, const struct call_time *call)
@@ -37,23 +32,16 @@ bool call_order_check(struct core *core, struct op *op, const struct call_time *
     if (call->stamp == 0 || replaced < call->stamp) {
         return true;
     }
-    const uint64_t call_ms = hlc_unix_ms(call->stamp);
-    const uint64_t reach_ms = call->is_of_frame ? call_ms + CLOCK_CLIENT_DRAG_MAX_MS / 2
-                                                : core->unix_ms + CLOCK_AHEAD_MAX_MS;
-    const bool can_be_passed = hlc_unix_ms(replaced) < reach_ms;
+    const bool can_be_passed = hlc_unix_ms(replaced) < core->unix_ms + CLOCK_AHEAD_MAX_MS;
     if (!can_be_passed && !call_is_held_up(core, call)) {
         return true;
     }
     core->counters.calls_overtaken++;
     core->counters.refused++;
-    op->status = (struct message_status){.error = call->is_of_frame ? ERR_TIMEOUT : ERR_TOO_LATE,
-                                         .text = slice_of_text(CALL_OVERTAKEN_TEXT)};
-    if (call->is_of_frame) {
-        /* The client follows the clock of the response. */
-        (void)hlc_follow(&core->hlc, replaced, core->unix_ms, CLOCK_CLIENT_DRAG_MAX_MS);
-    } else {
-        op->status.moved_to_ms = can_be_passed ? hlc_unix_ms(replaced) + 1 : core->unix_ms;
-    }
+    op->status = (struct message_status){.error = ERR_TOO_LATE,
+                                         .text = slice_of_text(CALL_OVERTAKEN_TEXT),
+                                         .moved_to_ms = can_be_passed ? hlc_unix_ms(replaced) + 1
+                                                                      : core->unix_ms};
     return false;
 }
 

@@ -14,9 +14,6 @@
  *
  * A coordinator can also stall between its read and its write. Cells therefore get the call's own
  * time where they can, and lose the merge. Acts and conditional writes are judged again anyway.
- *
- * Clients without `called` are judged by the clock of their frame. They retry after TIMEOUT, but
- * follow a node's clock only by a second, so a young request passes what is further ahead.
  */
 #ifndef COLUMBA_NODE_CORE_COORDINATOR_CALL_ORDER_H
 #define COLUMBA_NODE_CORE_COORDINATOR_CALL_ORDER_H
@@ -29,8 +26,7 @@
     "make a new call"
 
 struct call_time {
-    uint64_t stamp;   /* 0: unknown or implausible, so nothing overtakes the call */
-    bool is_of_frame; /* the request has no `called` */
+    uint64_t stamp; /* 0: unknown or implausible, so nothing overtakes the call */
 };
 
 struct call_time call_time_of(const struct core *core, const struct event *event);

@@ -14,9 +14,6 @@
 #define DELAY_MAX_US (60U * (uint64_t)MICROSECONDS_PER_SECOND)
 /* Each halving of the longest delay is as likely as any other, down to a millisecond. */
 #define DELAY_HALVINGS 16U
-/* Without a call time, as from 0.5.0, a copy is certain to be recognised only once every node's
- * clock says that it was held up (node/core/coordinator/call_order.h). */
-#define UNTIMED_DELAY_MIN_US ((2000U + CLOCK_AHEAD_MAX_MS) * UINT64_C(1000))
 
 struct copy {
     struct list link;
@@ -83,21 +80,14 @@ static bool is_ordered(const struct message *request)
     return kind != NULL && kind->repeat == REQUEST_REPEAT_ORDERED;
 }
 
-static bool is_untimed(const struct message *request)
-{
-    return is_ordered(request) && request_called(request) == 0;
-}
-
-/* Hosts know a user's identity by the endpoint, so the copy would have a service's rights. And an
- * untimed conditional write that is made twice is two writes to the judge of linearizability. The
+/* Hosts know a user's identity by the endpoint, so the copy would have a service's rights. The
  * club changes its retention, which a repeated send adopts (docs/reference/guarantees.md). */
 static bool is_exempt(const struct copies *copies, uint32_t endpoint, const struct message *request)
 {
     const struct id guest = community_identity(copies->world->community, endpoint);
     const struct id sender = stutter_identity(copies->world, endpoint, request);
     return !id_is_zero(&guest) || !id_is_zero(&sender) ||
-           (request->type == MESSAGE_SEND && club_owns(&request->send.conversation)) ||
-           (request->type == MESSAGE_WIDE_CHANGE && is_untimed(request));
+           (request->type == MESSAGE_SEND && club_owns(&request->send.conversation));
 }
 
 void copies_offer(struct copies *copies, const struct ended_call *call, uint32_t permille)
@@ -125,10 +115,8 @@ void copies_offer(struct copies *copies, const struct ended_call *call, uint32_t
     memcpy(copy->frame, call->frame.data, call->frame.size);
     list_append(&copies->waiting, &copy->link);
     const uint64_t most_us = DELAY_MAX_US >> random_under(&copies->random, DELAY_HALVINGS);
-    const uint64_t least_us = is_untimed(&request) ? UNTIMED_DELAY_MIN_US : 0;
     const uint64_t delay_us = random_between(&copies->random, most_us / 2, most_us);
-    schedule_after(&copies->world->schedule, delay_us > least_us ? delay_us : least_us, copy_send,
-                   copy, 0);
+    schedule_after(&copies->world->schedule, delay_us, copy_send, copy, 0);
 }
 
 struct copies *copies_create(struct world *world, uint32_t first_endpoint)

@@ -7,6 +7,7 @@
 #include "client/core/answer.h"
 #include "node/core/coordinator/call_order.h"
 #include "proto/codec.h"
+#include "proto/request.h"
 #include "tests/sim/faults/copies.h"
 #include "tests/sim/host/host.h"
 
@@ -249,18 +250,21 @@ static void time_is_up(void *context, uint64_t request_id)
     }
 }
 
-/* As a library of 0.5.0 does after this TIMEOUT, with the clock that the response has advanced.
+/* As the library does, with the time that the response names.
  * Where there are faults, the workloads deal with the error themselves. */
 static bool overtaken_repeat(struct caller *caller, struct call *call, const struct message *answer)
 {
     if (!is_unhindered(caller->world, call) || answer->type != MESSAGE_STATUS ||
-        answer->status.error != ERR_TIMEOUT ||
+        answer->status.error != ERR_TOO_LATE ||
         !slice_equal(answer->status.text, slice_of_text(CALL_OVERTAKEN_TEXT))) {
         return false;
     }
     struct message request;
     (void)caller_frame_decode(slice_of(call->bytes, call->size), &caller->arena, &request);
-    struct call *again = encode(caller, &request, clock_tick(caller));
+    const uint64_t clock = clock_tick(caller);
+    const uint64_t least = hlc_of_unix_ms(answer->status.moved_to_ms);
+    request_called_set(&request, clock > least ? clock : least);
+    struct call *again = encode(caller, &request, clock);
     COLUMBA_ASSERT(again->size == call->size);
     memcpy(call->bytes, again->bytes, call->size);
     call->request_id = again->request_id;
@@ -393,7 +397,13 @@ static void call_begin(struct caller *caller, uint16_t host, const struct messag
 void caller_call(struct caller *caller, uint16_t host, const struct message *request,
                  uint64_t timeout_us, caller_done done, void *context)
 {
-    call_begin(caller, host, request, clock_tick(caller), timeout_us, done, context);
+    const uint64_t clock = clock_tick(caller);
+    const struct request_kind *kind = request_kind_of(request->type);
+    struct message timed = *request;
+    if (kind != NULL && kind->repeat == REQUEST_REPEAT_ORDERED && request_called(request) == 0) {
+        request_called_set(&timed, clock);
+    }
+    call_begin(caller, host, &timed, clock, timeout_us, done, context);
 }
 
 uint64_t caller_frame_decode(struct slice frame, struct arena *arena, struct message *out_request)

@@ -712,14 +712,6 @@ static void creation_check(struct core *core, struct op *op)
     act_check(core, op, op->act->has_rivals ? name_claim : act_carry_out);
 }
 
-/* An act by a client without call times leaves no reliable trace, so any later act counts. */
-static uint64_t overtaking_version(const struct core *core, const struct op *op)
-{
-    const struct act *act = op->act;
-    const bool is_suspect = act->call.is_of_frame && call_is_held_up(core, &act->call);
-    return is_suspect && act->tries == 0 ? op->load->version : 0;
-}
-
 static void conversation_loaded(struct core *core, struct op *op)
 {
     struct act *act = op->act;
@@ -730,8 +722,6 @@ static void conversation_loaded(struct core *core, struct op *op)
     } else if (op->load->is_erased) {
         op_refuse(core, op, ERR_UNKNOWN_CONVERSATION,
                   "the conversation was erased, and its name cannot be used again");
-    } else if (!call_order_check(core, op, &act->call, overtaking_version(core, op))) {
-        op_finish(core, op);
     } else if (op->load->found) {
         act->is_pair = pair_is_named(op->load->name);
         act->may_add = op->load->may_add;

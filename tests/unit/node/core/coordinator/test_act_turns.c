@@ -51,6 +51,7 @@ static void crowd_adds(void)
             .type = MESSAGE_MEMBERS_CHANGE,
             .members_change = {.conversation = id_of_name(ID_CONVERSATION, slice_of_text("club")),
                                .kind = ACT_ADD,
+                               .called = hlc_of_unix_ms(asked_ms),
                                .members = &guest,
                                .member_count = 1}};
         race_ask(world, 0, i, &add);
@@ -121,8 +122,8 @@ static void a_request_that_was_held_up_undoes_nothing(void **state)
     race_wait(world, 100);
     assert_true(guest_is_changed(ACT_REMOVE, race_unix_ms(world)));
     assert_false(guest_is_changed(ACT_ADD, first_ms));
-    /* A clock that is a little behind keeps nobody from asking. */
-    assert_true(guest_is_changed(ACT_ADD, race_unix_ms(world) - 1000));
+    race_wait(world, 100);
+    assert_true(guest_is_changed(ACT_ADD, race_unix_ms(world)));
     race_world_destroy(world);
 }
 

@@ -181,28 +181,6 @@ static void an_act_is_told_to_the_same_users_by_its_coordinator_and_by_who_takes
     }
 }
 
-static void an_act_of_any_kind_that_was_held_up_is_refused_if_another_came_since(void **state)
-{
-    (void)state;
-    const struct message requests[] = {creating("club", "", "ben"),
-                                       acting(ACT_REMOVE, "club", "", "ben"),
-                                       SETTING("club", .retention_s = 60)};
-    world_begin();
-    done(N1, creating("club", "", "ann"));
-    for (size_t i = 0; i < 3 * COUNT_OF(requests); i++) {
-        const bool is_overtaken = i % 3 != 0, is_old = i % 3 != 1;
-        stage_wait(world.stage, SECOND);
-        world.clock = hlc_of_unix_ms(stage_unix_ms(world.stage));
-        if (is_overtaken) {
-            done(N2, SETTING("club", .title = filler(1)));
-        }
-        stage_wait(world.stage, is_old ? 2100 : 1900);
-        const struct message *answer = ask(N1, requests[i / 3]);
-        assert_int_equal(error_of(answer), is_overtaken && is_old ? ERR_TIMEOUT : COLUMBA_OK);
-        assert_false(answer->status.outcome_unknown);
-    }
-}
-
 /* On all replicas, as by an act that nobody has told. */
 static void role_put(const char *name, uint8_t role, uint64_t version)
 {
@@ -503,7 +481,6 @@ int test_coordinator_owners(void)
         WORLD_TEST(a_conversations_first_owner_is_who_makes_it_or_is_named_first),
         WORLD_TEST(who_comes_back_is_new_and_who_is_named_beside_him_stays_as_he_was),
         WORLD_TEST(an_act_is_told_to_the_same_users_by_its_coordinator_and_by_who_takes_it_over),
-        WORLD_TEST(an_act_of_any_kind_that_was_held_up_is_refused_if_another_came_since),
         WORLD_TEST(an_act_lies_above_what_any_of_its_members_has),
         WORLD_TEST(an_heir_whose_act_is_overtaken_is_sought_anew_some_times_and_then_by_others),
         WORLD_TEST(an_heir_whom_one_replica_took_is_not_made_twice),

@@ -169,17 +169,6 @@ static void a_message_that_is_unpinned_while_the_pins_are_read_is_not_among_them
     assert_int_equal(released(asked)->history.row_count, 0);
 }
 
-static void an_act_that_is_judged_anew_is_not_taken_for_one_that_was_held_up(void **state)
-{
-    (void)state;
-    world_begin();
-    done(N1, creating("club", "ann", "ben"));
-    world.clock = hlc_of_unix_ms(stage_unix_ms(world.stage) + SECOND);
-    stage_wait(world.stage, CALM_MS);
-    members_change_meanwhile(1);
-    assert_done(N1, acting(ACT_ADD, "club", "", "cid"));
-}
-
 static void what_is_so_already_gets_a_new_version_for_the_latest_of_those_whom_it_names(
     void **state)
 {
@@ -537,7 +526,6 @@ int test_coordinator_races(void)
         WORLD_TEST(a_mention_is_for_who_comes_meanwhile_just_if_he_may_read_its_message),
         WORLD_TEST(a_group_becomes_a_channel_once_however_two_additions_meet),
         WORLD_TEST(a_message_that_is_unpinned_while_the_pins_are_read_is_not_among_them),
-        WORLD_TEST(an_act_that_is_judged_anew_is_not_taken_for_one_that_was_held_up),
         WORLD_TEST(what_is_so_already_gets_a_new_version_for_the_latest_of_those_whom_it_names),
         WORLD_TEST(what_one_replica_has_taken_is_written_just_so_when_it_is_judged_anew),
         WORLD_TEST(a_message_that_meets_a_longer_retention_is_unread_as_long_as_it_is_there),

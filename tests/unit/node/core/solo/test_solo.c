@@ -295,26 +295,6 @@ static void a_change_is_outlived_only_if_it_is_old_to_who_asks_as_well(void **st
     assert_int_equal(first_mark_of(club).value.size, 2);
 }
 
-static void an_act_that_was_held_up_does_not_undo_a_later_one(void **state)
-{
-    (void)state;
-    const struct message_member cy = {TEXT("cy")};
-    const uint64_t asked = hlc_of_unix_ms(solo.unix_ms);
-    solo_wait(60 * SECOND_MS);
-    const struct id club = club_make();
-    solo.clock = asked;
-    const struct message *const acts[] = {
-        MESSAGE(CONVERSATION_SET, .conversation_set = {.conversation = club, .retention_s = 60}),
-        MESSAGE(CONVERSATION_CREATE,
-                .conversation_create = {.name = TEXT("club"), .members = &cy, .member_count = 1}),
-    };
-    for (size_t i = 0; i < COUNT_OF(acts); i++) {
-        assert_int_not_equal(error_of(ask(acts[i])), COLUMBA_OK);
-    }
-    solo.clock = hlc_of_unix_ms(solo.unix_ms);
-    assert_asked(acts[0], COLUMBA_OK);
-}
-
 /* ---- members that have changed meanwhile ---- */
 
 /* By a node whose clock is ahead; this one hears of it as a replica only. */
@@ -712,7 +692,6 @@ int main(void)
         TEST(what_is_no_request_of_clients_is_not_supported),
         TEST(a_message_that_the_retention_has_ended_is_not_taken),
         TEST(a_change_is_outlived_only_if_it_is_old_to_who_asks_as_well),
-        TEST(an_act_that_was_held_up_does_not_undo_a_later_one),
         TEST(a_message_is_stamped_above_the_members_by_whom_it_was_taken),
         TEST(pins_are_counted_once_and_only_those_that_are_there),
         TEST(pins_count_and_are_found_behind_a_page_of_those_taken_down),

@@ -146,23 +146,6 @@ static void conditional_writes_that_waited_together_do_not_overtake_each_other(v
     assert_asked(calls[1], COLUMBA_OK);
 }
 
-static void a_client_without_call_times_is_judged_by_its_frame(void **state)
-{
-    (void)state;
-    const struct message *allow =
-        MESSAGE(CONTACT_SET, .contact_set = {TEXT("ann"), TEXT("eve"), .rule = CONTACT_ALLOWED});
-    const uint64_t sent = hlc_of_unix_ms(solo.unix_ms);
-    solo_wait(5 * SECOND_MS);
-    solo.clock = hlc_of_unix_ms(solo.unix_ms);
-    assert_asked(
-        MESSAGE(CONTACT_SET, .contact_set = {TEXT("ann"), TEXT("eve"), .rule = CONTACT_BLOCKED}),
-        COLUMBA_OK);
-    solo.clock = sent;
-    assert_asked(allow, ERR_TIMEOUT);
-    solo.clock = hlc_of_unix_ms(solo.unix_ms + 1);
-    assert_asked(allow, COLUMBA_OK);
-}
-
 static uint32_t unread_of(const char *user)
 {
     const struct message *page = ask(MESSAGE(INBOX_READ, .inbox_read.user = user_of(user)));
@@ -270,7 +253,6 @@ int test_solo_order(void)
         TEST(a_late_copy_of_a_report_does_not_report_the_edited_message),
         TEST(a_condition_that_failed_is_not_met_by_a_later_write),
         TEST(conditional_writes_that_waited_together_do_not_overtake_each_other),
-        TEST(a_client_without_call_times_is_judged_by_its_frame),
         TEST(a_late_fanout_reaches_the_members_of_then),
         TEST(a_late_fanout_takes_a_near_change_of_members_for_an_earlier_one),
         TEST(an_answer_is_moved_behind_a_question_from_a_fast_clock),
