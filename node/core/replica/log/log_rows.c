@@ -9,12 +9,12 @@ void log_rows_begin(struct log_rows_reader *reader, struct slice packed)
         (struct log_rows_reader){.rows = reader_of(packed), .row = reader_of(slice_of(NULL, 0))};
 }
 
-/* Rows without a time are older ones. Returns the Unix seconds, 0 if they are not known. */
+/* Returns the Unix seconds at which the row was folded. */
 static uint32_t head_read(struct reader *row)
 {
-    uint8_t format = reader_u8(row);
-    uint32_t folded_s = format == USER_LOG_ROW_FORMAT ? reader_u32(row) : 0;
-    row->failed = row->failed || (format != USER_LOG_ROW_FORMAT && format != USER_LOG_FORMAT);
+    const uint8_t format = reader_u8(row);
+    const uint32_t folded_s = reader_u32(row);
+    row->failed = row->failed || format != USER_LOG_ROW_FORMAT;
     return folded_s;
 }
 

@@ -578,14 +578,13 @@ static void a_log_with_a_key_that_is_none_is_not_shown_as_if_it_were_whole(void 
     assert_peer_asked(MESSAGE(LOG_READ, .log_read.user = ann), ERR_CORRUPT);
 }
 
-static void a_row_of_the_older_form_has_its_events_and_no_time(void **state)
+static void a_row_of_another_format_has_no_events_and_no_time(void **state)
 {
     (void)state;
-    const struct slice older = row_of(USER_LOG_FORMAT, LOG_EVENT_BYTES - 4);
+    const struct slice unknown = row_of(USER_LOG_ROW_FORMAT - 1, LOG_EVENT_BYTES);
     struct slice events;
-    assert_true(log_row_events(older, &events) && events.size == LOG_EVENT_BYTES);
-    assert_true(are_valid(11, 12, older));
-    assert_int_equal(log_row_unix_ms(older), 0);
+    assert_false(log_row_events(unknown, &events));
+    assert_int_equal(log_row_unix_ms(unknown), 0);
     assert_false(log_row_is_of_channel(row_of(USER_LOG_ROW_FORMAT, 1), &(struct id){{0}}));
 }
 
@@ -708,7 +707,7 @@ int test_solo_logs(void)
         TEST(nothing_is_folded_unasked_for_a_disk_that_is_full_behind_or_broken),
         TEST(a_search_by_time_without_memory_is_refused_and_another_directorys_place_is_none),
         TEST(a_log_with_a_key_that_is_none_is_not_shown_as_if_it_were_whole),
-        TEST(a_row_of_the_older_form_has_its_events_and_no_time),
+        TEST(a_row_of_another_format_has_no_events_and_no_time),
         TEST(logs_are_given_of_just_the_tokens_that_are_asked_for),
         TEST(an_inbox_is_the_same_in_whichever_order_and_folds_its_events_come),
         TEST(a_start_takes_what_is_whole_of_its_rows_and_more_than_the_tail_holds),

@@ -378,8 +378,9 @@ static void log_give(uint64_t token_off, size_t event_bytes)
         token_of_partition(PARTITION_USER, &user) + token_off, &user, solo.said_count);
     struct writer page = writer_with(KIB);
     writer_sized(&page, key_slice(&key));
-    writer_varint(&page, 1 + event_bytes);
-    writer_u8(&page, USER_LOG_FORMAT);
+    writer_varint(&page, 5 + event_bytes);
+    writer_u8(&page, USER_LOG_ROW_FORMAT);
+    writer_u32(&page, 0);
     writer_bytes(&page, letters(event_bytes));
     solo_step(&(struct event){
         .type = EVENT_ANSWER,
@@ -671,8 +672,9 @@ static const struct message *logs_are_long(const struct said *asked)
         }
         struct writer page = writer_with(KIB + BUSY_EVENTS * LOG_EVENT_BYTES);
         writer_sized(&page, key_slice(&key));
-        writer_varint(&page, 1 + BUSY_EVENTS * LOG_EVENT_BYTES);
-        writer_u8(&page, USER_LOG_FORMAT);
+        writer_varint(&page, 5 + BUSY_EVENTS * LOG_EVENT_BYTES);
+        writer_u8(&page, USER_LOG_ROW_FORMAT);
+        writer_u32(&page, 0);
         for (unsigned event = 0; event < BUSY_EVENTS; event++, page.at += LOG_EVENT_BYTES) {
             bytes_put_u16_be(page.at + event % (LOG_EVENT_BYTES / 2) * 2,
                              (uint16_t)(1 + event / (LOG_EVENT_BYTES / 2)));

@@ -311,7 +311,8 @@ static void any_event_of_a_row_may_have_the_newest_id_of_a_channels_page(void **
     (void)state;
     const struct id old = id_at(settled_start(), "ben"), channel = conversation_of("channel");
     struct writer row = writer_with(KIB);
-    writer_u8(&row, USER_LOG_FORMAT);
+    writer_u8(&row, USER_LOG_ROW_FORMAT);
+    writer_u32(&row, 0);
     for (unsigned i = 0; i < 3; i++) {
         writer_u16(&row, HAPPENED_MESSAGE << 8);
         writer_id(&row, &channel);
