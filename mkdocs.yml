@@ -70,7 +70,7 @@ nav:
       - how-to/backup.md
       - how-to/recover.md
       - how-to/erase.md
-      - how-to/upgrade*.md
+      - how-to/upgrade.md
       - how-to/convert.md
       - how-to/go-public.md
       - how-to/public-service.md

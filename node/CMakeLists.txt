@@ -1,4 +1,4 @@
-foreach(part store core shell)
+foreach(part store core upgrade shell)
     if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${part}/CMakeLists.txt)
         add_subdirectory(${part})
     endif()

@@ -368,7 +368,7 @@ struct message_conversation {
     uint32_t may_add;
     uint32_t retention_s;  /* 0: messages stay */
     struct slice added_by; /* empty: no other user, or not recorded */
-    uint32_t role;         /* enum member_role; 0: not asked for, or an older node */
+    uint32_t role;         /* enum member_role; 0: not asked for */
     struct slice avatar;
     struct slice fields; /* base/details.h */
     uint32_t encryption; /* proto/encryption.h */

@@ -1,6 +1,6 @@
 /*
  * Requests that cover a whole keyspace (record.h), and the one with which their coordinator finds
- * the keys. All need cluster format 20.
+ * the keys.
  */
 #ifndef COLUMBA_PROTO_MESSAGE_RECORDS_H
 #define COLUMBA_PROTO_MESSAGE_RECORDS_H
@@ -40,9 +40,9 @@ struct message_records {
     struct slice position;
     bool more;
     uint32_t nodes_unread; /* of the stream: nodes whose log could not be read */
-    uint64_t reached_ms;   /* of the stream: the position's time; 0 before RECORD_PARTS_SINCE */
+    uint64_t reached_ms;   /* of the stream: the position's time */
     struct slice imports;  /* a varint for each record: when it was imported, or 0; may be empty */
-    struct slice names;    /* [partition id 16][name sized]*, before TABLES_SINCE empty */
+    struct slice names;    /* [partition id 16][name sized]* */
 };
 #define RECORDS_FIELDS(F)                                                                          \
     F(BYTES, packed)                                                                               \
@@ -52,7 +52,7 @@ struct message_records {
 struct message_records_merge {
     struct slice packed;
     uint32_t consistency;
-    struct slice names; /* [name sized]* of the rows' partitions; ignored before TABLES_SINCE */
+    struct slice names; /* [name sized]* of the rows' partitions */
 };
 #define RECORDS_MERGE_FIELDS(F) F(BYTES, packed) F(U32, consistency) F(BYTES, names)
 

@@ -61,7 +61,7 @@ struct message_hello {
 struct message_node {
     struct id host_id;
     struct slice name;
-    struct slice address; /* a literal; for receivers that know protocol 18 also a host name */
+    struct slice address; /* a literal or a host name */
     uint32_t port;
     struct slice datacenter;
     struct slice rack;

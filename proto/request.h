@@ -103,14 +103,11 @@ const struct request_kind *request_kind_of(uint32_t type);
  * is written for. Where it may name a reader and does not, that is the user. */
 bool request_may(const struct message *message, const struct id *user);
 
-/* The `called` of an ORDERED request. 0: it is none, or its client is older than that field. */
+/* The `called` of an ORDERED request. 0: it is none. */
 uint64_t request_called(const struct message *message);
 /* Only for an ORDERED request. */
 void request_called_set(struct message *message, uint64_t called);
 /* A hash of the request's target within its partition. */
 uint64_t request_target(const struct message *message);
-
-/* The format that the request needs, or 0. An older node would silently ignore its new fields. */
-uint16_t request_format(const struct message *message);
 
 #endif

@@ -35,11 +35,12 @@ struct formats formats_decode(struct slice bytes)
     formats.origin = reader_u16(&reader);
     formats.stored = reader_u16(&reader);
     formats.active = reader_u16(&reader);
-    const bool is_possible = !reader.failed && formats.origin >= CLUSTER_FORMAT_MIN &&
-                             formats.active >= CLUSTER_FORMAT_MIN &&
+    const bool is_possible = !reader.failed && formats.origin >= STORED_FORMAT_MIN &&
+                             formats.active >= STORED_FORMAT_MIN &&
                              formats.active <= formats.stored &&
                              formats.stored <= formats.supported;
-    return is_possible ? formats : formats_oldest(CLUSTER_FORMAT_MIN);
+    const uint16_t oldest = STORED_FORMAT_MIN;
+    return is_possible ? formats : (struct formats){oldest, oldest, oldest, oldest};
 }
 
 struct upgrade_view upgrade_view_of(struct formats gossiped, bool is_alive,

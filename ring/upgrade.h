@@ -46,12 +46,6 @@ struct protocol_range {
     uint32_t max;
 };
 
-/* Of a directory that a release without finalizing has written. */
-static inline struct formats formats_oldest(uint16_t supported)
-{
-    return (struct formats){supported, CLUSTER_FORMAT_MIN, CLUSTER_FORMAT_MIN, CLUSTER_FORMAT_MIN};
-}
-
 /* Of an empty directory, which may be about to join a cluster of any format. */
 static inline struct formats formats_new(uint16_t supported)
 {
@@ -60,7 +54,7 @@ static inline struct formats formats_new(uint16_t supported)
 
 bool formats_equal(const struct formats *a, const struct formats *b);
 void formats_encode(const struct formats *formats, uint8_t out_bytes[FORMATS_BYTES]);
-/* A member that gossips no formats, or impossible ones, counts as one of the oldest release. */
+/* A member that gossips no formats, or impossible ones, counts as one of STORED_FORMAT_MIN. */
 struct formats formats_decode(struct slice bytes);
 
 /* `peer_protocol_max` is what the member said when the connection opened; 0: there is none. Gossip

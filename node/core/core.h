@@ -228,6 +228,9 @@ struct core *core_create(struct memory *memory, const struct core_config *config
                          const struct topology *topology);
 void core_destroy(struct core *core);
 
+/* The active cluster format. A core that is never told has the newest. */
+void core_format_set(struct core *core, uint16_t format);
+
 /* Time, before the events that happen at it. Monotonic time never falls. */
 void core_now(struct core *core, uint64_t monotonic_ms, uint64_t unix_ms);
 void core_step(struct core *core, const struct event *event);

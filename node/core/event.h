@@ -68,11 +68,8 @@ struct event {
             /* REGISTER_CHANGE of the shell's own: those alone are asked who had the range before
              * the ring began to change (registers.h). */
             bool is_taken_back;
-            bool has_old_format; /* cluster format 21 is not active yet */
-            bool lacks_format_22;
-            bool is_new_cluster; /* it activates the next format without being finalized */
-            bool is_traced;      /* trace_steps.h */
-            uint16_t keyspace;   /* the client's; all ids in the message are in it (keyspace.h) */
+            bool is_traced;    /* trace_steps.h */
+            uint16_t keyspace; /* the client's; all ids in the message are in it (keyspace.h) */
             const struct message *message;
         } request;
         struct {

@@ -71,6 +71,12 @@ struct core *core_create(struct memory *memory, const struct core_config *config
     return core;
 }
 
+void core_format_set(struct core *core, uint16_t format)
+{
+    COLUMBA_ASSERT(format >= CLUSTER_FORMAT_MIN && format <= CLUSTER_FORMAT_MAX);
+    core->format = format;
+}
+
 void core_destroy(struct core *core)
 {
     if (core == NULL) {

@@ -39,7 +39,6 @@
 #include "node/core/replica/recent.h"
 #include "node/core/replica/session/session.h"
 #include "node/core/replica/log/user_log.h"
-#include "node/core/replica/thread_index.h"
 #include "node/core/replica/version_cache.h"
 #include "node/core/task/cleanup/clean.h"
 #include "node/core/task/streaming/gain.h"
@@ -109,7 +108,6 @@ struct core {
     struct tombstone_probe tombstone_probe;
     struct history_cache history_cache;
     struct inbox_indexes *inbox_indexes;
-    struct thread_index thread_index;
     struct written_rows written_rows;
     struct changes changes; /* since they were taken last */
     struct sessions sessions;

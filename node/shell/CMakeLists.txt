@@ -20,7 +20,7 @@ columba_library(columba_shell
     FOLDERS admin audit backup io maintenance monitor net os push report ring storage topology
     SOURCES drain.c hints.c latencies.c node.c totals.c turn.c
     LIBS columba_config columba_core columba_gossip columba_proto columba_ring columba_trust
-        columba_metrics columba_outbound ${shell_store} PkgConfig::CARES PkgConfig::EXPAT
+        columba_metrics columba_outbound columba_upgrade ${shell_store} PkgConfig::CARES PkgConfig::EXPAT
          PkgConfig::UV PkgConfig::JANSSON PkgConfig::CURL PkgConfig::XXHASH Threads::Threads)
 
 file(GLOB console_files CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/node/console/*)

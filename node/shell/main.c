@@ -29,6 +29,7 @@
 #include "node/shell/audit/audit_chain.h"
 #include "node/shell/http/server.h"
 #include "node/shell/maintenance/check_data.h"
+#include "node/shell/topology/upgrade_data.h"
 #include "node/shell/storage/key_source.h"
 #include "node/shell/os/log_stderr.h"
 #include "node/shell/os/memory_watch.h"
@@ -56,6 +57,7 @@ struct arguments {
     int check_config;
     int dry_run;
     int print_config;
+    int upgrade_data;
     int version;
 };
 
@@ -103,7 +105,7 @@ static int errands_count(const struct arguments *arguments)
 {
     return arguments->check_config + arguments->dry_run + arguments->print_config +
            (arguments->checked_path != NULL) + (arguments->audit_path != NULL) +
-           (arguments->restored_path != NULL);
+           (arguments->restored_path != NULL) + arguments->upgrade_data;
 }
 
 static const char help_examples[] =
@@ -154,6 +156,13 @@ static int arguments_read(int argc, const char **argv, struct arguments *out_arg
          "restore under another cluster key, which locks out all existing identities", NULL},
         POPT_TABLEEND,
     };
+    struct poptOption upgrade[] = {
+        {"upgrade-data", 0, POPT_ARG_NONE, &out_arguments->upgrade_data, 0,
+         "raise the data of a stopped cluster's node to a format that this release runs; the older "
+         "release cannot open it afterwards",
+         NULL},
+        POPT_TABLEEND,
+    };
     struct poptOption about[] = {
         {"version", 0, POPT_ARG_NONE, &out_arguments->version, 0, "print the version", NULL},
         {"help", '?', POPT_ARG_NONE, NULL, OPTION_HELP, "print this help", NULL},
@@ -164,6 +173,7 @@ static int arguments_read(int argc, const char **argv, struct arguments *out_arg
         {NULL, 0, POPT_ARG_INCLUDE_TABLE, run, 0, "Run a node:", NULL},
         {NULL, 0, POPT_ARG_INCLUDE_TABLE, check, 0, "Check and exit, changing nothing:", NULL},
         {NULL, 0, POPT_ARG_INCLUDE_TABLE, restore, 0, "Restore a backup and exit:", NULL},
+        {NULL, 0, POPT_ARG_INCLUDE_TABLE, upgrade, 0, "Upgrade old data and exit:", NULL},
         {NULL, 0, POPT_ARG_INCLUDE_TABLE, about, 0, "About this program:", NULL},
         POPT_TABLEEND,
     };
@@ -190,7 +200,7 @@ static int arguments_read(int argc, const char **argv, struct arguments *out_arg
     } else if (errands_count(out_arguments) > 1) {
         code = arguments_wrong(context,
                                "give only one of --check-config, --dry-run, --print-config, "
-                               "--check-data, --check-audit and --restore",
+                               "--check-data, --check-audit, --restore and --upgrade-data",
                                "");
     } else if (out_arguments->config_path == NULL && !out_arguments->print_config &&
                out_arguments->checked_path == NULL && out_arguments->audit_path == NULL) {
@@ -363,6 +373,14 @@ static int data_check(const char *directory, const struct data_keys *keys)
     return check_data(directory, keys) == COLUMBA_OK ? EXIT_DONE : EXIT_FAILED;
 }
 
+static int data_upgrade(const struct config *config)
+{
+    char text[CONFIG_PROBLEM_BYTES];
+    const enum columba_error error = upgrade_data(config, text);
+    say("columbad: %s", text);
+    return exit_code_of(error);
+}
+
 static int audit_check(const char *path)
 {
     if (strcmp(path, "-") != 0 && freopen(path, "re", stdin) == NULL) {
@@ -449,6 +467,8 @@ static int config_serve(const struct arguments *arguments)
         code = join_plan(arguments->config_path, &config, arguments->accept_data_loss != 0);
     } else if (!user_become(&config)) {
         code = EXIT_USAGE;
+    } else if (arguments->upgrade_data) {
+        code = data_upgrade(&config);
     } else if (arguments->restored_path != NULL) {
         code = keys_read(&config) ? node_restore(&config, arguments) : EXIT_USAGE;
     } else {

@@ -230,14 +230,10 @@ static enum columba_error ids_bound_read(struct node *node, char *out_text)
     return error;
 }
 
-/* 0.1.0 would write past the log unnoticed, so it stays off while that release may return. */
 static enum columba_error change_log_prepare(struct node *node, struct core_config *core,
                                              char *out_text)
 {
-    const struct formats *formats = &node->directory.formats;
-    if (formats->stored >= RECORDS_SINCE || formats->origin >= RECORDS_SINCE) {
-        core->change_retention_ms = node->config->change_retention_ms;
-    }
+    core->change_retention_ms = node->config->change_retention_ms;
     enum columba_error error = change_log_open(node->engine, core->change_retention_ms != 0,
                                                core->start_count, &core->change_log);
     if (error != COLUMBA_OK) {
@@ -374,7 +370,7 @@ static enum columba_error state_open(struct node *node, const struct node_option
         error = ERR_CONFIGURATION;
     }
     if (error == COLUMBA_OK) {
-        error = address_book_open(node, out_text);
+        error = address_book_open(node);
     }
     if (error == COLUMBA_OK) {
         error = admission_open(node, options->accepts_data_loss, out_text);
@@ -405,6 +401,7 @@ static enum columba_error state_open(struct node *node, const struct node_option
     node->core_memory.has_tables = true;
     if (node->core != NULL) {
         core_format_set(node->core, node->directory.formats.active);
+        thread_backfill_start(node->core);
     }
     if (node->core != NULL && options->handover != NULL && options->handover->are_hints_paused) {
         node->are_hints_paused = true;

@@ -1,5 +1,5 @@
 # Style and structure as tests: label tidy.
-foreach(check includes format line-endings offered shell words wording long-functions)
+foreach(check includes format gates line-endings offered shell words wording long-functions)
     add_test(NAME tidy_${check} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${check})
     set_tests_properties(tidy_${check} PROPERTIES LABELS tidy SKIP_RETURN_CODE 77)
 endforeach()

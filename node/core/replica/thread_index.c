@@ -32,10 +32,6 @@ bool thread_index_add(struct core *core, struct slice key, struct slice row)
     if (id_is_zero(&parent) || !row_key_decode(key, &entry)) {
         return true;
     }
-    if (core->thread_index.is_off) {
-        core->thread_index.skipped_batch = core->batch.open;
-        return true;
-    }
     uint8_t *buffer = effects_allocate(&core->effects, ENTRY_BYTES);
     if (buffer == NULL) {
         return false;

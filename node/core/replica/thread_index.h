@@ -5,7 +5,7 @@
  * imports, hints and repairs all index, and a replica that has a reply has its entry. An entry only
  * says where to look: readers check it against the message (coordinator/messages/thread_read.h).
  *
- * Replies from before cluster format 21 are indexed by task/thread_backfill.h.
+ * Stored replies that have no entry are indexed by task/thread_backfill.h.
  */
 #ifndef COLUMBA_NODE_CORE_REPLICA_THREAD_INDEX_H
 #define COLUMBA_NODE_CORE_REPLICA_THREAD_INDEX_H
@@ -13,11 +13,6 @@
 #include "node/store/row/key.h"
 
 struct core;
-
-struct thread_index {
-    bool is_off;            /* the format is not active yet */
-    uint64_t skipped_batch; /* the last one with a reply that was not indexed */
-};
 
 /* Of a message's row; zero: it has no content, or is not a reply. */
 struct id thread_parent_of(struct slice row);

@@ -14,6 +14,7 @@
 #include "node/core/replica/hint_entry.h"
 #include "node/core/replica/look.h"
 #include "node/core/replica/page/newest.h"
+#include "node/core/replica/thread_index.h"
 #include "node/core/state.h"
 #include "node/store/row/key.h"
 #include "node/store/row/message_end.h"

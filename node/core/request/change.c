@@ -99,8 +99,7 @@ static void change_answer(struct core *core, struct op *op)
 
 static bool may_be_crowded(const struct change *change)
 {
-    return (change->kind == CHANGE_REACTION || change->kind == CHANGE_HIDING) &&
-           !change->has_old_format;
+    return change->kind == CHANGE_REACTION || change->kind == CHANGE_HIDING;
 }
 
 static void change_written(struct core *core, struct op *op)
@@ -399,8 +398,6 @@ static void mark_ask(struct core *core, struct op *op, struct slice row)
 {
     struct change *change = op->request;
     const struct cell cell = {.subkey = change->key, .value = change->content};
-    /* Another node may have learned of the upgrade first. */
-    change->has_old_format = change->has_old_format && !crowd_owns(TABLE_MESSAGE, row);
     change->is_crowded = may_be_crowded(change) && crowd_takes(row, &cell);
     if (!change->is_crowded) {
         contact_ask(core, op);
@@ -562,7 +559,6 @@ void request_change(struct core *core, const struct event *event)
                         .actor = actor,
                         .kind = (uint8_t)request->kind,
                         .flags = request->flags,
-                        .has_old_format = event->request.has_old_format,
                         .call = call_time_of(core, event),
                         .asked_ms = event->clock == 0 ? core->unix_ms : hlc_unix_ms(event->clock)};
     change->is_moderator = change_is_backends(change);

@@ -44,8 +44,6 @@ struct records_merge {
     struct parts parts;
     uint32_t written;
     uint32_t differing;
-    bool has_old_format;
-    bool lacks_format_22;
     struct message_status failure;
 };
 
@@ -303,24 +301,6 @@ static void candidate_add(void *lookup, struct id subject, enum erasure_scope sc
     erasure_lookup_add(lookup, subject, scope);
 }
 
-static bool needs_profiles_format(uint8_t table, struct slice row)
-{
-    struct cell cell;
-    switch (table) {
-    case TABLE_CONVERSATION:
-        return row_find(row, COLUMN_CONVERSATION_AVATAR, &cell) ||
-               row_find(row, COLUMN_CONVERSATION_FIELDS, &cell);
-    case TABLE_MEMBER:
-        return row_find(row, COLUMN_MEMBER_BANNED, &cell) ||
-               row_find(row, COLUMN_MEMBER_CLEARED, &cell);
-    case TABLE_INBOX:
-    case TABLE_RECENT:
-        return row_find(row, COLUMN_INBOX_CLEARED, &cell);
-    default:
-        return table == TABLE_USER || table == TABLE_POSITION;
-    }
-}
-
 static enum columba_error record_add(struct core *core, struct op *op, const struct record *record,
                                      uint16_t keyspace, const char **problem)
 {
@@ -334,27 +314,6 @@ static enum columba_error record_add(struct core *core, struct op *op, const str
     *problem = record_to_row(record, keyspace, core->unix_ms, buffer, &key, &row);
     if (*problem != NULL) {
         return ERR_INVALID;
-    }
-    if (merge->has_old_format && crowd_owns(record->type, row)) {
-        *problem = "a message has more reactions than this cluster's format holds: finalize the "
-                   "upgrade first";
-        return ERR_NOT_SUPPORTED;
-    }
-    if (merge->has_old_format && needs_profiles_format(record->type, row)) {
-        *problem = "a record needs cluster format 21: run `columbactl upgrade finalize`";
-        return ERR_NOT_SUPPORTED;
-    }
-    struct cell cell;
-    if (merge->lacks_format_22 && record->type == TABLE_CONVERSATION &&
-        (row_find(row, COLUMN_CONVERSATION_ENCRYPTION, &cell) ||
-         row_find(row, COLUMN_CONVERSATION_ENCRYPTION_CHANGED, &cell))) {
-        *problem = "a record needs cluster format 22: run `columbactl upgrade finalize`";
-        return ERR_NOT_SUPPORTED;
-    }
-    if (core->format < PURGE_SINCE && record->type == TABLE_WIDE &&
-        (purge_marks_of(row).fence != 0 || truncation_generation(row) != 0)) {
-        *problem = "a record needs cluster format 23: run `columbactl upgrade finalize`";
-        return ERR_NOT_SUPPORTED;
     }
     const struct fetch_key *added = row_fetch_add(op, key_slice(&key));
     if (added == NULL) {
@@ -420,10 +379,7 @@ void request_records_merge(struct core *core, const struct event *event)
         return;
     }
     struct records_merge *merge = op->request;
-    merge->has_old_format = event->request.has_old_format;
-    merge->lacks_format_22 = event->request.lacks_format_22;
-    struct reader names =
-        reader_of(core->format < TABLES_SINCE ? slice_of_text("") : request->names);
+    struct reader names = reader_of(request->names);
     const uint32_t limit = reader_left(&names) > 0 ? 2 * count : count;
     merge->items = op_allocate(op, 2 * (size_t)limit * sizeof(*merge->items));
     const bool has_memory =

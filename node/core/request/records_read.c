@@ -37,7 +37,7 @@ void request_records_read(struct core *core, const struct event *event)
     page->parts = request->parts;
     page->fetch.level = level_for_reading(core, op, &in_keyspace);
     page->fetch.with_messages = true;
-    page->fetch.with_names = request->with_names && core->format >= TABLES_SINCE;
+    page->fetch.with_names = request->with_names;
     page->listed = record_page_send;
     if (!row_fetch_init(op, request->limit == 0 ? RECORDS_MAX : request->limit)) {
         op_refuse(core, op, ERR_NO_MEMORY, NULL);

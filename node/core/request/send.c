@@ -332,9 +332,6 @@ void request_send(struct core *core, const struct event *event)
     const bool follows_reply = id_compare(&content.reply_to, &request->after) > 0;
     send->after = follows_reply ? content.reply_to : request->after;
     send->needs_verdict = backend_check_applies(core, event, CHECK_SEND);
-    if (event->request.has_old_format && request->move_after_ms != 0) {
-        send->move_after_ms = SEND_FOLLOWS_MOVES;
-    }
     /* It may have to wait, for the members or for another attempt. */
     if (!fanout_order_of_message(&send->order, op, &content, content.lifetime_s) ||
         !op_keep(op, request->content, &send->content)) {

@@ -6,7 +6,6 @@
 #include "node/core/machine/answer.h"
 #include "node/core/request/begin.h"
 #include "node/core/state.h"
-#include "proto/encryption.h"
 
 /* Clients' requests have numbers below this (proto/message.h). */
 #define REQUEST_NUMBERS 64u
@@ -28,23 +27,6 @@ static uint64_t asker_of(const struct core *core, const struct event *event)
                             : XXH3_64bits_withSeed(user->bytes, ID_BYTES, core->config.seed);
 }
 
-/* In a new cluster the client retries. */
-static void old_format_reject(struct core *core, const struct event *event)
-{
-    if (event->request.is_new_cluster) {
-        request_reject(core, event, ERR_STARTING,
-                       "this works once all nodes of the new cluster have started");
-    } else if (request_format(event->request.message) == TABLES_SINCE) {
-        request_reject(core, event, ERR_NOT_SUPPORTED,
-                       "this needs cluster format 23: run `columbactl upgrade finalize`");
-    } else {
-        request_reject(core, event, ERR_NOT_SUPPORTED,
-                       request_format(event->request.message) == PROFILES_SINCE
-                           ? "this needs cluster format 21: run `columbactl upgrade finalize`"
-                           : "this needs cluster format 22: run `columbactl upgrade finalize`");
-    }
-}
-
 void request_from_client(struct core *core, const struct event *event)
 {
     COLUMBA_ASSERT(event->type == EVENT_REQUEST && event->request.node == NODE_NONE);
@@ -58,13 +40,6 @@ void request_from_client(struct core *core, const struct event *event)
     if (!id_is_zero(user) && !request_may(event->request.message, user)) {
         core_refuse(core, event->request.connection, event->request.request_id, ERR_FORBIDDEN,
                     "this is a user identity: it speaks for this user only");
-        return;
-    }
-    const uint16_t format = request_format(event->request.message);
-    if ((event->request.has_old_format && format >= PROFILES_SINCE) ||
-        (event->request.lacks_format_22 && format >= ENCRYPTION_SINCE) ||
-        (format == TABLES_SINCE && core->format < TABLES_SINCE)) {
-        old_format_reject(core, event);
         return;
     }
     uint32_t wait_ms =

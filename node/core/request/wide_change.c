@@ -363,7 +363,7 @@ static void change_propose(struct core *core, struct op *op)
     }
     const struct slice stored = change->row;
     enum columba_error error = fragment_make(core, op, stamp_choose(core, change, newest));
-    if (error == ERR_TOO_LARGE && core->format >= PURGE_SINCE) {
+    if (error == ERR_TOO_LARGE) {
         wide_purge(core, op, &change->asked.partition, change->asked.key, change->fragment,
                    room_made);
         return;

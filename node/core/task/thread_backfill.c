@@ -2,22 +2,19 @@
 
 #include "base/assert.h"
 #include "node/core/machine/partition.h"
+#include "node/core/replica/thread_index.h"
 #include "node/core/state.h"
 #include "node/store/scan/chunk.h"
-#include "proto/request.h"
 
 /* Holds the next key to scan; the end of all keys once the scan is complete. */
 #define POSITION_NAME "thread index"
 #define CHUNK_PAUSE_MS 2U
 #define RETRY_MS 1000U
 
-void core_format_set(struct core *core, uint16_t format)
+void thread_backfill_start(struct core *core)
 {
-    core->format = format;
-    core->thread_index.is_off = format < PROFILES_SINCE;
-    if (!core->thread_index.is_off && core->thread_backfill.state == BACKFILL_UNWANTED) {
-        core->thread_backfill.state = BACKFILL_LOADING;
-    }
+    COLUMBA_ASSERT(core->thread_backfill.state == BACKFILL_UNWANTED);
+    core->thread_backfill.state = BACKFILL_LOADING;
 }
 
 static void step_end(struct core *core, struct op *op, uint32_t pause_ms)
@@ -118,9 +115,7 @@ uint64_t thread_backfill_due_ms(const struct core *core)
     const struct thread_backfill *backfill = &core->thread_backfill;
     const bool is_wanted =
         backfill->state == BACKFILL_LOADING || backfill->state == BACKFILL_SCANNING;
-    /* A scan sees only what is committed. */
-    const bool may_run = core->mode == NODE_SERVING && !core->disk_is_full &&
-                         core->batch.durable >= core->thread_index.skipped_batch;
+    const bool may_run = core->mode == NODE_SERVING && !core->disk_is_full;
     return is_wanted && may_run && !backfill->is_running ? backfill->due_ms : UINT64_MAX;
 }
 

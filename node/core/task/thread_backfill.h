@@ -1,6 +1,7 @@
 /*
- * The migration to cluster format 21: each node scans its rows once, and indexes the replies among
- * them (replica/thread_index.h). The position is stored, so a restart resumes the scan.
+ * Stores and backups can hold replies without an entry in the thread index
+ * (replica/thread_index.h), so each node scans its rows once for them. The position is stored, so a
+ * restart resumes the scan.
  */
 #ifndef COLUMBA_NODE_CORE_TASK_THREAD_BACKFILL_H
 #define COLUMBA_NODE_CORE_TASK_THREAD_BACKFILL_H
@@ -18,8 +19,8 @@ struct thread_backfill {
     struct key_bytes next;
 };
 
-/* The active cluster format. A core that is never told has the newest, and no older rows. */
-void core_format_set(struct core *core, uint16_t format);
+/* Once, for a core whose store may hold such replies. */
+void thread_backfill_start(struct core *core);
 void thread_backfill_tick(struct core *core);
 uint64_t thread_backfill_due_ms(const struct core *core);
 

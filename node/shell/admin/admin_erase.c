@@ -134,11 +134,6 @@ static bool order_read(const struct call *call, struct erasure *out_order)
 static void order_start(const struct call *call, const struct erasure *order)
 {
     struct node *node = call->node;
-    if (node->directory.formats.active < RECORDS_SINCE) {
-        request_refuse(node, call->request, ERR_NOT_SUPPORTED,
-                       "erasing needs cluster format 20: see `columbactl upgrade status`");
-        return;
-    }
     const struct task *task = erase_start(node->core, order);
     if (task == NULL) {
         request_refuse(node, call->request, ERR_IN_USE,

@@ -124,9 +124,6 @@ static void requests_poll(struct node *node)
 
 struct erase_batch *erase_queue_join(struct node *node)
 {
-    if (node->directory.formats.active < ERASURE_QUEUE_SINCE) {
-        return NULL;
-    }
     return erase_batch_configure(node->core, node->config->erasure_delay_ms,
                                  node->config->background_bytes_per_s);
 }
@@ -135,12 +132,6 @@ struct erase_request *erase_queue_request(const struct call *call, enum erase_re
                                           const struct erasure *order)
 {
     struct node *node = call->node;
-    if (node->directory.formats.active < ERASURE_QUEUE_SINCE) {
-        request_refuse(
-            node, call->request, ERR_NOT_SUPPORTED,
-            "background erasure needs cluster format 22: see `columbactl upgrade status`");
-        return NULL;
-    }
     if (node->mode != NODE_NORMAL) {
         request_refuse(node, call->request, ERR_SHUTTING_DOWN, "");
         return NULL;

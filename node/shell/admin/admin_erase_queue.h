@@ -5,7 +5,7 @@
 #include "node/core/task/cleanup/erase_request.h"
 #include "node/shell/report/admin_call.h"
 
-/* NULL: the cluster format has no queue, or there is no memory. */
+/* NULL: no memory. */
 struct erase_batch *erase_queue_join(struct node *node);
 /* As erase_request_start. NULL: the call has been rejected. */
 struct erase_request *erase_queue_request(const struct call *call, enum erase_request_kind kind,

@@ -301,10 +301,6 @@ static void join_run(const struct call *call)
         request_refuse(call->node, call->request, ERR_INVALID,
                        "a joining node needs an IP address that other nodes can reach, or a host "
                        "name: set `advertise` or `listen`");
-    } else if (address.is_name && call->node->directory.formats.active < HOST_NAMES_SINCE) {
-        request_refuse(
-            call->node, call->request, ERR_UNAVAILABLE,
-            "a node can join under a host name only after `columbactl upgrade finalize`");
     } else if (count > 7) {
         replace(call, &joining, given[7], accepts_loss);
     } else {

@@ -22,6 +22,7 @@
 #include "node/shell/ring/cluster.h"
 #include "node/shell/storage/directory.h"
 #include "node/shell/storage/storage.h"
+#include "node/upgrade/raise.h"
 #include "ring/document.h"
 
 struct open_part {
@@ -234,14 +235,9 @@ static enum columba_error directory_begin(struct restore *restore)
     return error;
 }
 
-/* The cluster keeps the backup's format, so the release that took the backup can still run it. */
 static enum columba_error formats_restore(struct restore *restore)
 {
-    struct formats formats = formats_oldest(CLUSTER_FORMAT_MAX);
-    formats.origin = formats.stored = (uint16_t)restore->choice.format;
-    if (restore->choice.erasures.count > 0 && formats.stored < RECORDS_SINCE) {
-        formats.stored = RECORDS_SINCE; /* 0.1.0 cannot read erased rows */
-    }
+    const struct formats formats = raise_backup((uint16_t)restore->choice.format);
     return directory_formats_set(&restore->directory, &formats, restore->text);
 }
 

@@ -93,7 +93,7 @@ static enum columba_error members_check(struct restore_choice *choice)
 /* The newest of any part, since rows of all parts are merged. */
 static json_int_t backup_format(const struct restore_choice *choice)
 {
-    json_int_t newest = CLUSTER_FORMAT_MIN;
+    json_int_t newest = STORED_FORMAT_MIN;
     for (size_t i = 0; i < json_array_size(choice->set.members); i++) {
         const json_t *member = json_array_get(choice->set.members, i);
         const json_t *manifest = json_object_get(member, "manifest");

@@ -6,8 +6,6 @@
 #include "node/shell/node.h"
 #include "node/shell/report/report.h"
 
-/* Nodes of an older format treat the request as a violation. */
-#define SURVEY_FORMAT 20U
 #define RESPONSE_WAIT_MS 1000U
 /* After this a report is out of date, and a request counts as lost. */
 #define EXPIRY_MS 10000U
@@ -28,7 +26,6 @@ void survey_ask(struct survey *survey, struct node *node)
         struct survey_peer *peer = &survey->peers[i];
         const bool is_due = peer->asked_ms == 0 || node_now_ms(node) - peer->asked_ms > EXPIRY_MS;
         if (is_due && peer_is_ready(node, i) &&
-            node->peers[i].protocol_max >= PROTOCOL_OF_FORMAT(SURVEY_FORMAT) &&
             peer_send(node, i, OBSERVER_REQUEST_ID, &request) == COLUMBA_OK) {
             peer->asked_ms = node_now_ms(node);
         }

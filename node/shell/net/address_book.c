@@ -16,19 +16,9 @@ bool address_book_allows_moves(const struct node *node)
     return *node->config->identity != '\0';
 }
 
-static const struct address *form_of(const struct node *node, uint16_t index,
-                                     enum address_form form)
+const struct address *address_book_get(const struct node *node, uint16_t index)
 {
-    const struct address *advertised = node_address(node, index);
-    return form == ADDRESS_FORM_IP && advertised->is_name ? &node->addresses.entries[index].ip
-                                                          : advertised;
-}
-
-const struct address *address_book_get(const struct node *node, uint16_t index,
-                                       enum address_form form)
-{
-    const struct address *address = form_of(node, index, form);
-    return address->port == 0 || node->addresses.entries[index].is_taken[form] ? NULL : address;
+    return node->addresses.entries[index].is_taken ? NULL : node_address(node, index);
 }
 
 /* A node may move to the address of one that is down, and clients reject a ring in which two nodes
@@ -36,12 +26,10 @@ const struct address *address_book_get(const struct node *node, uint16_t index,
 static void address_claim(struct node *node, uint16_t index)
 {
     struct address_entry *entries = node->addresses.entries;
-    for (enum address_form form = 0; form < ADDRESS_FORMS; form++) {
-        entries[index].is_taken[form] = false;
-        for (uint16_t i = 0; i < node->topology->node_count; i++) {
-            if (i != index && address_equal(form_of(node, i, form), form_of(node, index, form))) {
-                entries[i == node->self ? index : i].is_taken[form] = true;
-            }
+    entries[index].is_taken = false;
+    for (uint16_t i = 0; i < node->topology->node_count; i++) {
+        if (i != index && address_equal(node_address(node, i), node_address(node, index))) {
+            entries[i == node->self ? index : i].is_taken = true;
         }
     }
 }
@@ -75,7 +63,7 @@ void address_book_set(struct node *node, uint16_t index, const struct address *a
     } else if (has_new_ip && entry->ip.port != 0 && index != node->self) {
         move_log(node, index, &entry->ip, ip);
     }
-    book->version += has_new_address || entry->is_taken[ADDRESS_FORM_ADVERTISED];
+    book->version += has_new_address || entry->is_taken;
     book->is_unsaved |= (has_new_address || has_new_ip) && index != node->self;
     node->cluster.addresses[index] = *advertised;
     entry->ip = *ip;
@@ -206,27 +194,7 @@ static void configuration_apply(struct node *node)
     }
 }
 
-static enum columba_error names_check(const struct node *node, char *out_text)
-{
-    const struct formats *formats = &node->directory.formats;
-    if (formats->origin >= HOST_NAMES_SINCE || formats->active >= HOST_NAMES_SINCE) {
-        return COLUMBA_OK;
-    }
-    for (uint32_t i = 0; i < node->config->node_count; i++) {
-        const struct address *own = &node->config->advertise_address;
-        const struct address *address = own->is_name ? own : &node->config->nodes[i].address;
-        if (address->is_name) {
-            snprintf(out_text, CONFIG_PROBLEM_BYTES,
-                     "%s is a host name, which nodes of 0.1.0 cannot use: keep IP addresses until "
-                     "you have run `columbactl upgrade finalize`",
-                     address->host);
-            return ERR_CONFIGURATION;
-        }
-    }
-    return COLUMBA_OK;
-}
-
-enum columba_error address_book_open(struct node *node, char *out_text)
+enum columba_error address_book_open(struct node *node)
 {
     const uint16_t count = node->topology->node_count;
     struct address_entry *entries = calloc(count, sizeof *entries);
@@ -250,12 +218,12 @@ enum columba_error address_book_open(struct node *node, char *out_text)
         book_load(node);
     }
     for (uint16_t i = 0; i < count; i++) {
-        if (!address_equal(form_of(node, i, ADDRESS_FORM_IP), &entries[i].in_ring) ||
+        if (!address_equal(node_address(node, i), &entries[i].in_ring) ||
             node_address(node, i)->is_name) {
             address_claim(node, i);
         }
     }
-    return names_check(node, out_text);
+    return COLUMBA_OK;
 }
 
 void address_book_close(struct node *node)

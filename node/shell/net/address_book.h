@@ -20,22 +20,18 @@
 
 #include <uv.h>
 
-#include "base/cluster_format.h"
 #include "node/shell/config/address.h"
 #include "node/shell/storage/node_file.h"
 
 #define ADDRESS_BOOK_FORMAT 1
-#define HOST_NAMES_PROTOCOL 18u
 
 struct node;
-
-enum address_form { ADDRESS_FORM_IP, ADDRESS_FORM_ADVERTISED, ADDRESS_FORMS };
 
 struct address_entry {
     struct address in_ring;
     struct address listed;
-    struct address ip;            /* port 0: unknown */
-    bool is_taken[ADDRESS_FORMS]; /* another node has since been reached at that address */
+    struct address ip; /* port 0: unknown */
+    bool is_taken;     /* another node has since been reached at that address */
 };
 
 struct address_book {
@@ -50,8 +46,8 @@ struct address_book {
     char why[NODE_FILE_TEXT_BYTES];
 };
 
-/* ERR_NO_MEMORY. ERR_CONFIGURATION: out_text (CONFIG_PROBLEM_BYTES) says why. */
-enum columba_error address_book_open(struct node *node, char *out_text);
+/* ERR_NO_MEMORY. */
+enum columba_error address_book_open(struct node *node);
 /* Starts writing the file, on another thread, if anything has changed. */
 void address_book_save(struct node *node);
 /* After the loop has ended. */
@@ -60,8 +56,7 @@ void address_book_close(struct node *node);
 void address_book_set(struct node *node, uint16_t index, const struct address *advertised,
                       const struct address *ip);
 /* The address for a WELCOME, which no other node has. NULL: unknown. */
-const struct address *address_book_get(const struct node *node, uint16_t index,
-                                       enum address_form form);
+const struct address *address_book_get(const struct node *node, uint16_t index);
 /* Without certificates, the listed address is all that identifies a node. */
 bool address_book_allows_moves(const struct node *node);
 

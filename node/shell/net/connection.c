@@ -106,7 +106,8 @@ static void connection_frame_screen(struct stream *stream, const struct frame *f
 {
     struct connection *connection = connection_of(stream);
     const bool is_hello = frame->type == MESSAGE_HELLO;
-    if (is_hello && connection_is_of_resuming_node(connection)) {
+    /* A peer repeats the HELLO after a ring version, instead of connecting again. */
+    if (is_hello && connection->state == CONNECTION_NODE) {
         connection_unsettle(connection);
     }
     /* The peer sent it before it knew of the reload, and has given it up. */

@@ -5,7 +5,6 @@
 #include <stdlib.h>
 
 #include "base/assert.h"
-#include "node/core/request/import_members.h"
 #include "node/shell/net/connection_parts.h"
 #include "node/shell/net/traced.h"
 #include "node/shell/node.h"
@@ -126,8 +125,6 @@ static void request_give(struct connection *connection, const struct frame *fram
 {
     struct node *node = connection->node;
     const bool is_own = request != NULL && request->held != NULL;
-    const uint16_t active = node->directory.formats.active;
-    const bool is_new_cluster = node->directory.formats.origin > active;
     struct id user = is_own                  ? (struct id){{0}}
                      : id_is_zero(&as->user) ? passport_user(&connection->stream)
                                              : as->user;
@@ -139,9 +136,6 @@ static void request_give(struct connection *connection, const struct frame *fram
                     .request_id = request == NULL ? 0 : requests_id(&node->requests, request),
                     .node = connection->peer,
                     .user = user,
-                    .has_old_format = active < SEND_MOVES_SINCE,
-                    .lacks_format_22 = active < ENCRYPTION_SINCE,
-                    .is_new_cluster = is_new_cluster,
                     .is_traced =
                         request != NULL && request->is_traced && traced_shows_steps(request),
                     .keyspace = connection->keyspace,
@@ -156,21 +150,13 @@ static void request_give(struct connection *connection, const struct frame *fram
     turn_event(node, &event);
 }
 
-bool connection_is_of_resuming_node(const struct connection *connection)
-{
-    return connection->state == CONNECTION_NODE &&
-           FORMAT_OF_PROTOCOL(connection->protocol_max) >= CARRYOVER_PEERS_SINCE;
-}
-
 bool connection_outlives_node(const struct connection *connection)
 {
     const struct node *node = connection->node;
     if (!node->ring.is_due || node->is_stopped || node->carryover.detached == NULL) {
         return false;
     }
-    return connection_is_of_resuming_node(connection) ||
-           (connection->state == CONNECTION_CLIENT &&
-            FORMAT_OF_PROTOCOL(connection->protocol_max) >= CARRYOVER_SINCE);
+    return connection->state == CONNECTION_NODE || connection->state == CONNECTION_CLIENT;
 }
 
 /* The delay tells the client that the connection is worth keeping. */
@@ -215,17 +201,6 @@ static bool may_administer(const struct connection *connection, const struct mes
            id_equal(&asked, &connection->newcomer);
 }
 
-/* The origin is that high only where no older release has been heard of. */
-static bool needs_newer_format(const struct node *node, const struct message *message)
-{
-    const struct formats *formats = &node->directory.formats;
-    const enum message_type type = message->type;
-    const bool writes_tombstone = type == MESSAGE_CONVERSATION_CREATE &&
-                                  import_members_lack_peer(&message->conversation_create);
-    return (type == MESSAGE_RECORDS_READ || type == MESSAGE_RECORDS_MERGE || writes_tombstone) &&
-           formats->active < RECORDS_SINCE && formats->origin < RECORDS_SINCE;
-}
-
 /* A client's request that reaches the core takes `share` with it, and leaves it empty. */
 static void request_handle(struct connection *connection, const struct frame *frame,
                            const struct message *message, const struct delegation *as,
@@ -260,11 +235,6 @@ static void request_handle(struct connection *connection, const struct frame *fr
         if (node->mode != NODE_NORMAL || node->ring.keeper.is_out) {
             node->counters.requests_draining++;
             draining_refuse(connection, frame);
-            return;
-        }
-        if (needs_newer_format(node, message)) {
-            frame_refuse(connection, frame, ERR_NOT_SUPPORTED,
-                         "this needs cluster format 20: run `columbactl upgrade finalize`");
             return;
         }
         if (!passport_may(&connection->stream, message)) {

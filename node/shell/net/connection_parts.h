@@ -31,8 +31,6 @@ void connection_resume_consider(struct connection *connection);
 
 void connection_frame_admit(struct connection *connection, const struct frame *frame,
                             struct slice payload);
-/* Its peer repeats the HELLO after a ring version, instead of connecting again. */
-bool connection_is_of_resuming_node(const struct connection *connection);
 void connection_held_clear(struct connection *connection);
 
 #endif

@@ -3,13 +3,14 @@
 #include <stdlib.h>
 
 #include "node/shell/node.h"
+#include "node/upgrade/raise.h"
 
 struct message greeting_hello(const struct node *node)
 {
     const struct protocol_range spoken = upgrade_node_protocols(&node->directory.formats);
     return (struct message){
         .type = MESSAGE_HELLO,
-        .hello = {.protocol_min = spoken.min,
+        .hello = {.protocol_min = node->directory.is_admitted ? spoken.min : RAISE_PROBE_PROTOCOL,
                   .protocol_max = spoken.max,
                   .role = ROLE_NODE,
                   .cluster_name = node->topology->cluster_name,
@@ -63,14 +64,12 @@ void greeting_shorten(const struct node *node, const struct message_hello *hello
     }
 }
 
-void greeting_addresses_set(struct node *node, uint32_t protocol_max)
+void greeting_addresses_set(struct node *node)
 {
     /* Every node needs an address of its own. Connecting to this one fails without a packet. */
     static const char unknown[] = "255.255.255.255";
-    const enum address_form form =
-        protocol_max >= HOST_NAMES_PROTOCOL ? ADDRESS_FORM_ADVERTISED : ADDRESS_FORM_IP;
     for (uint16_t i = 0; i < node->topology->node_count; i++) {
-        const struct address *address = address_book_get(node, i, form);
+        const struct address *address = address_book_get(node, i);
         node->greeting.nodes[i].address = slice_of_text(address != NULL ? address->host : unknown);
         node->greeting.nodes[i].port = address != NULL ? address->port : i + 1u;
     }

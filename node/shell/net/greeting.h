@@ -19,8 +19,8 @@ struct greeting {
 enum columba_error greeting_prepare(struct node *node);
 void greeting_clear(struct node *node);
 
-/* Puts the current addresses into the next WELCOME, for a receiver that knows that protocol. */
-void greeting_addresses_set(struct node *node, uint32_t protocol_max);
+/* Puts the current addresses into the next WELCOME. */
+void greeting_addresses_set(struct node *node);
 struct message greeting_hello(const struct node *node);
 /* In the keyspace of the connection. `is_to_node`: with all that nodes have agreed on about the
  * ring.

@@ -164,9 +164,9 @@ static const struct topology_keyspace *keyspace_of(const struct connection *conn
     return topology_keyspace_by_number(connection->node->topology, connection->keyspace);
 }
 
-static void addresses_prepare(struct connection *connection, uint32_t protocol_max)
+static void addresses_prepare(struct connection *connection)
 {
-    greeting_addresses_set(connection->node, protocol_max);
+    greeting_addresses_set(connection->node);
     connection->addresses_version = connection->node->addresses.version;
 }
 
@@ -181,7 +181,7 @@ static void settle(struct connection *connection, uint64_t asked_id,
         return;
     }
     if (!connection->is_welcomed) {
-        addresses_prepare(connection, connection->protocol_max);
+        addresses_prepare(connection);
         struct message welcome = greeting_welcome(node, keyspace_of(connection),
                                                   connection->protocol, state == CONNECTION_NODE);
         welcome.welcome.progress = state == CONNECTION_NODE ? node->progress.peers[peer].own : 0;
@@ -195,7 +195,7 @@ static void settle(struct connection *connection, uint64_t asked_id,
 /* It finds out from what the others have agreed on, and ends. */
 static void leaver_tell(struct connection *connection, uint64_t asked_id)
 {
-    addresses_prepare(connection, connection->protocol_max);
+    addresses_prepare(connection);
     struct message welcome =
         greeting_welcome(connection->node, keyspace_of(connection), connection->protocol, true);
     connection_answer(connection, asked_id, &welcome);
@@ -317,7 +317,7 @@ void handshake_foretold(struct connection *connection, uint64_t asked_id,
         keyspace != NULL && is_in_scope(connection, hello) &&
         passport_flaw(node, &connection->stream, ROLE_CLIENT) == NULL &&
         intake_has_place(&node->intake, INTAKE_CLIENTS)) {
-        addresses_prepare(connection, hello->protocol_max);
+        addresses_prepare(connection);
         struct message welcome = greeting_welcome(node, keyspace, protocol, false);
         connection->is_welcomed =
             stream_send(&connection->stream, &welcome, asked_id) == COLUMBA_OK;
@@ -327,7 +327,7 @@ void handshake_foretold(struct connection *connection, uint64_t asked_id,
 
 void handshake_welcome_push(struct connection *connection)
 {
-    addresses_prepare(connection, connection->protocol_max);
+    addresses_prepare(connection);
     const struct message welcome =
         greeting_welcome(connection->node, keyspace_of(connection), connection->protocol, false);
     connection_answer(connection, 0, &welcome);
@@ -353,7 +353,7 @@ void handshake_addresses_push(struct node *node)
         }
         if (connection->state == CONNECTION_HANDSHAKE || pushed >= PUSHED_NODES_MAX) {
             is_done = false;
-        } else if (connection->protocol_max >= HOST_NAMES_PROTOCOL) {
+        } else {
             handshake_welcome_push(connection);
             pushed += node->topology->node_count;
         }

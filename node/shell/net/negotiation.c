@@ -1,7 +1,6 @@
 #include "node/shell/net/negotiation.h"
 
 #include "node/core/task/repair/scrub.h"
-#include "node/core/task/thread_backfill.h"
 #include "node/shell/node.h"
 
 static bool is_from_node(const struct message_hello *hello)

@@ -307,8 +307,8 @@ static void welcome_handle(struct peer *peer, const struct message *message)
     }
     const struct data_identity told = {.id = message->welcome.directory_id,
                                        .accepts_loss = message->welcome.accepts_loss};
-    peer->protocol_max = message->welcome.protocol_max != 0 ? message->welcome.protocol_max
-                                                            : message->welcome.protocol;
+    peer->protocol_max = message->welcome.protocol_max;
+    peer->chosen_protocol = message->welcome.protocol;
     const char *why = negotiation_accept(node, message->welcome.protocol, peer->protocol_max);
     if (why != NULL) {
         peer_lost(peer, why);
@@ -411,13 +411,6 @@ enum columba_error peer_send(struct node *node, uint16_t index, uint64_t request
     COLUMBA_ASSERT(index < node->topology->node_count && index != node->self);
     struct peer *peer = &node->peers[index];
     enum columba_error error = ERR_UNAVAILABLE;
-    struct message older;
-    if (message->type == MESSAGE_WRITE && message->write.reserve != RESERVE_NONE &&
-        peer->protocol_max < PROTOCOL_OF_FORMAT(RESERVE_SINCE)) {
-        older = (struct message){.type = MESSAGE_WRITE, .write = message->write};
-        older.write.reserve = RESERVE_NONE;
-        message = &older;
-    }
     if (peer->state == PEER_READY) {
         error = intake_send_fits(&node->intake, stream_unsent_bytes(&peer->stream))
                     ? stream_send(&peer->stream, message, request_id)
@@ -517,9 +510,8 @@ void peers_start(struct node *node)
 bool peer_detach(struct node *node, uint16_t index, struct detached_stream *out_stream)
 {
     struct peer *peer = &node->peers[index];
-    const bool is_resumable = peer->state == PEER_READY
-                                  ? peer->protocol_max >= PROTOCOL_OF_FORMAT(CARRYOVER_PEERS_SINCE)
-                                  : peer->state == PEER_GREETING && peer->hello_id != 0;
+    const bool is_resumable =
+        peer->state == PEER_READY || (peer->state == PEER_GREETING && peer->hello_id != 0);
     if (!is_resumable || !stream_detach(&peer->stream, out_stream)) {
         return false;
     }

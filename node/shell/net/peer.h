@@ -46,12 +46,13 @@ struct peer {
     uint16_t index;
     uint8_t state; /* enum peer_state */
     uint32_t backoff_ms;
-    uint32_t failures;     /* since it was last READY */
-    uint32_t protocol_max; /* the newest version that it knows, as of its last WELCOME */
-    uint16_t hello_id;     /* the request id of a repeated HELLO; 0: the connection is new */
-    bool is_asked;         /* it has answered a greeting once, or could not be reached */
-    bool is_alive;         /* what gossip says */
-    bool is_told_tokens;   /* that its tokens are others than ours: once is enough */
+    uint32_t failures;        /* since it was last READY */
+    uint32_t protocol_max;    /* the newest version that it knows, as of its last WELCOME */
+    uint32_t chosen_protocol; /* in its last WELCOME, also a rejected one; 0: there was none */
+    uint16_t hello_id;        /* the request id of a repeated HELLO; 0: the connection is new */
+    bool is_asked;            /* it has answered a greeting once, or could not be reached */
+    bool is_alive;            /* what gossip says */
+    bool is_told_tokens;      /* that its tokens are others than ours: once is enough */
     bool is_stopping;
 };
 

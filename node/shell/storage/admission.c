@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "node/shell/node.h"
+#include "node/upgrade/raise.h"
 #include "ring/predecessor.h"
 
 /* One that the others had taken before: it has what it acknowledged, or some of it. */
@@ -92,6 +93,20 @@ static bool all_are_asked(const struct node *node)
     return true;
 }
 
+static enum columba_error peer_formats_check(const struct node *node, char *out_text)
+{
+    for (uint16_t i = 0; i < node->topology->node_count; i++) {
+        char why[CONFIG_PROBLEM_BYTES];
+        const uint32_t protocol = node->peers[i].chosen_protocol;
+        if (protocol != 0 && raise_peer_check(protocol, why, sizeof why) != COLUMBA_OK) {
+            snprintf(out_text, CONFIG_PROBLEM_BYTES, "cannot run beside %.64s: %.500s",
+                     (const char *)node->topology->nodes[i].name.data, why);
+            return ERR_OLDER_FORMAT;
+        }
+    }
+    return COLUMBA_OK;
+}
+
 enum columba_error admission_ask(struct node *node, char *out_text)
 {
     COLUMBA_ASSERT(!node->listener.is_open);
@@ -107,6 +122,9 @@ enum columba_error admission_ask(struct node *node, char *out_text)
     if (node->mode != NODE_NORMAL) {
         snprintf(out_text, CONFIG_PROBLEM_BYTES, "stopped before it was ready");
         return ERR_CANCELLED;
+    }
+    if (peer_formats_check(node, out_text) != COLUMBA_OK) {
+        return ERR_OLDER_FORMAT;
     }
     turn_begin(node);
     return directory_admit(&node->directory, out_text);

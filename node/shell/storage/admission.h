@@ -33,7 +33,7 @@ struct message_status;
 /* The directory is open. ERR_OLDER_COPY: it was found to be one; else as progress_open. */
 enum columba_error admission_open(struct node *node, bool accepts_loss, char *out_text);
 /* Peers have been started, nothing listens yet. Runs the loop until the others have been asked.
- * ERR_WIPED, ERR_OLDER_COPY, ERR_IO, ERR_CANCELLED (stopped meanwhile): out_text
+ * ERR_WIPED, ERR_OLDER_COPY, ERR_OLDER_FORMAT, ERR_IO, ERR_CANCELLED (stopped meanwhile): out_text
  * (CONFIG_PROBLEM_BYTES). */
 enum columba_error admission_ask(struct node *node, char *out_text);
 /* Whether another node may be counted as a replica with the data directory it says it has.

@@ -15,13 +15,14 @@
 #include "base/assert.h"
 #include "base/wall_clock.h"
 #include "node/shell/storage/directory_check.h"
-#include "node/shell/storage/format_record.h"
 #include "node/shell/storage/node_file.h"
 #include "node/shell/ring/ownership.h"
 #include "node/shell/os/path.h"
 #include "node/shell/storage/store_mark.h"
 #include "node/shell/os/tree.h"
 #include "node/store/files/data_format.h"
+#include "node/upgrade/format_record.h"
+#include "node/upgrade/raise.h"
 
 #define WIPED_ADVICE                                                                               \
     "If the data is permanently lost, move the directory aside. Then start the node once with "    \
@@ -92,20 +93,9 @@ static enum columba_error lock_take(struct directory *directory, char *out_text)
 
 /* ---- the record ---- */
 
-/* Releases that know only the oldest cluster format look at node.json's own format number alone. */
-static json_int_t record_format(const struct directory *directory)
-{
-    if (directory->formats.stored > CLUSTER_FORMAT_MIN) {
-        return directory->formats.stored;
-    }
-    return json_object_get(directory->record, "ring") != NULL ? DIRECTORY_FORMAT_RING
-                                                              : DIRECTORY_FORMAT;
-}
-
 static enum columba_error record_write(const struct directory *directory, char *out_text)
 {
     char why[NODE_FILE_TEXT_BYTES];
-    json_integer_set(json_object_get(directory->record, "format"), record_format(directory));
     enum columba_error error = node_file_write(directory->path, directory->record, why);
     return error == COLUMBA_OK ? error : directory_fail(directory, error, out_text, "%s", why);
 }
@@ -139,29 +129,24 @@ static enum columba_error part_damaged(const struct directory *directory, const 
         key);
 }
 
+static enum columba_error formats_read(struct directory *directory, const json_t *was,
+                                       char *out_text)
+{
+    char why[FORMAT_RECORD_TEXT_BYTES];
+    const enum columba_error error = format_record_read(was, &directory->formats, why);
+    return error == COLUMBA_OK ? error : directory_fail(directory, error, out_text, "%s", why);
+}
+
 static enum columba_error format_check(struct directory *directory, const json_t *was,
                                        char *out_text)
 {
-    json_int_t format = json_integer_value(json_object_get(was, "format"));
-    char why[NODE_FILE_TEXT_BYTES];
-    const enum columba_error error = format_record_read(was, &directory->formats, why);
+    char why[CONFIG_PROBLEM_BYTES];
+    enum columba_error error = formats_read(directory, was, out_text);
     if (error != COLUMBA_OK) {
-        return directory_fail(directory, error, out_text, "%s", why);
+        return error;
     }
-    if (format > (json_int_t)DIRECTORY_FORMAT_RING && format != directory->formats.stored) {
-        return directory_fail(directory, ERR_NEWER_FORMAT, out_text,
-                              "written by a newer version (format %lld; this version reads %u); "
-                              "start it with that version",
-                              (long long)format, DIRECTORY_FORMAT_RING);
-    }
-    if (format < (json_int_t)DIRECTORY_FORMAT) {
-        return directory_fail(directory, ERR_OLDER_FORMAT, out_text,
-                              "written by an older version (format %lld; this version reads only "
-                              "%u); copy the stopped cluster into a new one with columba-convert, "
-                              "or start it with that version",
-                              (long long)format, DIRECTORY_FORMAT);
-    }
-    return COLUMBA_OK;
+    error = raise_directory_check(&directory->formats, why, sizeof why);
+    return error == COLUMBA_OK ? error : directory_fail(directory, error, out_text, "%s", why);
 }
 
 static bool known_is_valid(const json_t *known)
@@ -261,12 +246,11 @@ static enum columba_error record_set(struct directory *directory,
     id_to_text(&directory->identity.id, id_text);
     const json_t *store_start = json_object_get(was, "store_start");
     json_t *added = json_pack(
-        "{s:i, s:I, s:o, s:s, s:b, s:b, s:b, s:o}", "format", (int)DIRECTORY_FORMAT, "start_count",
-        (json_int_t)directory->start_count, "store_start",
-        store_start == NULL ? json_integer(0) : json_deep_copy(store_start), "directory_id",
-        id_text, "accepts_loss", (int)directory->identity.accepts_loss, "is_admitted",
-        (int)directory->is_admitted, "is_rebuilding", (int)directory->is_rebuilding, "known",
-        known_keep(options, json_object_get(was, "known")));
+        "{s:I, s:o, s:s, s:b, s:b, s:b, s:o}", "start_count", (json_int_t)directory->start_count,
+        "store_start", store_start == NULL ? json_integer(0) : json_deep_copy(store_start),
+        "directory_id", id_text, "accepts_loss", (int)directory->identity.accepts_loss,
+        "is_admitted", (int)directory->is_admitted, "is_rebuilding", (int)directory->is_rebuilding,
+        "known", known_keep(options, json_object_get(was, "known")));
     bool done = record != NULL && added != NULL && json_object_update(record, added) == 0 &&
                 format_record_write(record, &directory->formats);
     if (options->ring != NULL && options->ring->document.size > 0) {
@@ -462,15 +446,22 @@ enum columba_error directory_check(const struct directory_options *options, char
     return error;
 }
 
+/* A corrupt store is left to corruption recovery. */
+static enum columba_error store_format_check(const struct directory *directory, char *out_text)
+{
+    const enum columba_error error = data_format_exists(directory->store_path)
+                                         ? data_format_read(directory->store_path, out_text)
+                                         : COLUMBA_OK;
+    return error == ERR_CORRUPT ? COLUMBA_OK : error;
+}
+
 enum columba_error directory_format_check(const char *path, char *out_text)
 {
     struct directory directory = directory_at(path);
     char why[NODE_FILE_TEXT_BYTES];
     json_t *was = NULL;
-    enum columba_error error = data_format_exists(directory.store_path)
-                                   ? data_format_read(directory.store_path, out_text)
-                                   : COLUMBA_OK;
-    if (error != COLUMBA_OK && error != ERR_CORRUPT) {
+    enum columba_error error = store_format_check(&directory, out_text);
+    if (error != COLUMBA_OK) {
         return error;
     }
     error = node_file_read(path, &was, why);
@@ -499,6 +490,31 @@ enum columba_error directory_open(struct directory *directory,
     }
     if (error == COLUMBA_OK) {
         error = folder_make(&made, made.store_path, out_text);
+    }
+    if (error != COLUMBA_OK) {
+        directory_close(&made);
+        return error;
+    }
+    *directory = made;
+    return COLUMBA_OK;
+}
+
+enum columba_error directory_open_stopped(struct directory *directory, const char *path,
+                                          char *out_text)
+{
+    struct directory made = directory_at(path);
+    enum columba_error error = access(path, F_OK) == 0 ? lock_take(&made, out_text) : COLUMBA_OK;
+    if (error == COLUMBA_OK) {
+        error = restoring_check(&made, false, out_text);
+    }
+    if (error == COLUMBA_OK) {
+        error = store_format_check(&made, out_text);
+    }
+    if (error == COLUMBA_OK) {
+        error = record_read(&made, &made.record, out_text);
+    }
+    if (error == COLUMBA_OK && made.record != NULL) {
+        error = formats_read(&made, made.record, out_text);
     }
     if (error != COLUMBA_OK) {
         directory_close(&made);
@@ -582,18 +598,19 @@ static enum columba_error store_format_raise(const struct directory *directory, 
 enum columba_error directory_formats_set(struct directory *directory, const struct formats *formats,
                                          char *out_text)
 {
-    const struct formats before = directory->formats;
-    if (!format_record_write(directory->record, formats)) {
-        return directory_fail(directory, ERR_NO_MEMORY, out_text, "out of memory");
-    }
-    directory->formats = *formats;
-    enum columba_error error = record_write(directory, out_text);
+    struct directory changed = *directory;
+    changed.formats = *formats;
+    changed.record = json_copy(directory->record);
+    enum columba_error error =
+        changed.record != NULL && format_record_write(changed.record, formats)
+            ? record_write(&changed, out_text)
+            : directory_fail(directory, ERR_NO_MEMORY, out_text, "out of memory");
     if (error == COLUMBA_OK) {
-        error = store_format_raise(directory, out_text);
+        error = store_format_raise(&changed, out_text);
     }
-    if (error != COLUMBA_OK) {
-        directory->formats = before;
-        (void)format_record_write(directory->record, &before);
+    json_decref(error == COLUMBA_OK ? directory->record : changed.record);
+    if (error == COLUMBA_OK) {
+        *directory = changed;
     }
     return error;
 }

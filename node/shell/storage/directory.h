@@ -6,8 +6,8 @@
  *   node.json  format; what ownership follows from; the start counter; the directory's own id; the
  *              start in which the store was last opened; the other nodes' directories, by host id;
  *              the ring, once the nodes have changed it (ring_record.h); the cluster format
- *              (format_record.h); after a restore, "restored": {"at_ms", "from"} (lineage.h) and
- *              "unmet", the hosts that have yet to show that they were restored too
+ *              (node/upgrade/format_record.h); after a restore, "restored": {"at_ms", "from"}
+ *              (lineage.h) and "unmet", the hosts that have yet to show that they were restored too
  *   progress.json how far it has come, and the other nodes' directories (progress.h)
  *   ring.history what became of the ring, for people (ring_history.h)
  *   corruption empty; dated when corrupt data was last found (corruption.h)
@@ -38,9 +38,6 @@
 #include "ring/bootstrap.h"
 #include "ring/upgrade.h"
 
-#define DIRECTORY_FORMAT 2u
-/* … with a record of the ring, that a version which knows none must not take for one without. */
-#define DIRECTORY_FORMAT_RING 3u
 #define DIRECTORY_RESTORING "restoring"
 #define DIRECTORY_VERIFIED "verified"
 #define DIRECTORY_BACKUP "backup"
@@ -73,7 +70,7 @@ struct directory_options {
     const struct ring_record *ring; /* the cluster's, if it is made of one; may be NULL */
 };
 
-/* Whether this release can read the directory, which need not exist. Writes nothing.
+/* Whether this release can run the directory, which need not exist. Writes nothing.
  * ERR_NEWER_FORMAT, ERR_OLDER_FORMAT, ERR_CORRUPT, ERR_IO: out_text (CONFIG_PROBLEM_BYTES) says
  * what to do. A corrupt store is left to corruption recovery. */
 enum columba_error directory_format_check(const char *path, char *out_text);
@@ -81,6 +78,10 @@ enum columba_error directory_format_check(const char *path, char *out_text);
  * ownership), ERR_CORRUPT, ERR_IO: out_text (CONFIG_PROBLEM_BYTES) says what to do. */
 enum columba_error directory_open(struct directory *directory,
                                   const struct directory_options *options, char *out_text);
+/* Locks and reads a stopped node's directory, whose formats may need raising. Counts no start, and
+ * creates no directory. Errors as of directory_open. */
+enum columba_error directory_open_stopped(struct directory *directory, const char *path,
+                                          char *out_text);
 /* A directory that is being restored has so many starts behind it: their sequences are in its
  * store. ERR_IO. */
 enum columba_error directory_age(struct directory *directory, uint64_t start_count, char *out_text);

@@ -59,15 +59,12 @@ static enum bootstrap_standing standing_ask(struct round *round)
     const struct slice arguments[] = {slice_of_text("join"), slice_of_text(talk->config->node_name),
                                       slice_of_text("--standing")};
     json_t *json = NULL;
-    const enum columba_error error = talk_ask(talk, arguments, 3, &json);
+    (void)talk_ask(talk, arguments, 3, &json); /* a failure leaves no standing */
     const json_int_t standing = json_integer_value(json_object_get(json, "standing"));
     if (round->discovery.restored == NULL) {
         round->discovery.restored = json_incref(json_object_get(json, "restored"));
     }
     json_decref(json);
-    if (error == ERR_INVALID) { /* a node of 0.3.0 does not know the request */
-        return is_member ? STANDING_MEMBER : STANDING_OUTSIDER;
-    }
     const bool is_known = standing >= STANDING_AWAITED && standing <= STANDING_OUTSIDER;
     return is_known ? (enum bootstrap_standing)standing : STANDING_SILENT;
 }
@@ -200,7 +197,7 @@ static const char *wait_reason(const struct round *round, bool is_missed)
                "which gives up those writes";
     }
     if (answers->is_member) {
-        return "another node to confirm that a rebuild is safe. A node of 0.3.0 cannot do that";
+        return "another node to confirm that a rebuild is safe";
     }
     if (answers->is_incomplete) {
         return round->awaited;

@@ -1,4 +1,5 @@
 #include "node/shell/topology/talk.h"
+#include "node/upgrade/raise.h"
 
 #include <errno.h>
 #include <sodium.h>
@@ -215,16 +216,19 @@ static enum columba_error greet(struct talk *talk)
 {
     const struct message hello = {
         .type = MESSAGE_HELLO,
-        .hello = {.protocol_min = PROTOCOL_VERSION_MIN,
+        .hello = {.protocol_min = RAISE_PROBE_PROTOCOL,
                   .protocol_max = PROTOCOL_VERSION_MAX,
                   .role = ROLE_NEWCOMER,
                   .host_id = id_of_name(ID_HOST, slice_of_text(talk->config->node_name)),
                   .cluster_name = slice_of_text(talk->config->cluster_name),
                   .software = slice_of_text("columba " COLUMBA_VERSION)}};
-    enum columba_error error = ask(talk, &hello);
-    return error == COLUMBA_OK && talk->answer.type != MESSAGE_WELCOME
-               ? talk_fail(talk, ERR_MALFORMED, "its handshake is not that of a node")
-               : error;
+    const enum columba_error error = ask(talk, &hello);
+    if (error != COLUMBA_OK) {
+        return error;
+    }
+    return talk->answer.type == MESSAGE_WELCOME
+               ? raise_peer_check(talk->answer.welcome.protocol, talk->text, CONFIG_PROBLEM_BYTES)
+               : talk_fail(talk, ERR_MALFORMED, "its handshake is not that of a node");
 }
 
 enum columba_error talk_ask(struct talk *talk, const struct slice *arguments, uint32_t count,

@@ -39,7 +39,8 @@ struct talk {
 enum columba_error talk_open(struct talk *talk);
 void talk_close(struct talk *talk);
 
-/* Connects to an IP address as a joining node. On success, `answer` is the WELCOME. */
+/* Connects to an IP address as a joining node. On success, `answer` is the WELCOME.
+ * ERR_OLDER_FORMAT: its cluster has a format that this release does not run. */
 enum columba_error talk_connect(struct talk *talk, const struct address *address);
 /* Takes over an accepted socket. On success, `answer` is another node's HELLO. */
 enum columba_error talk_accept(struct talk *talk, int socket);

@@ -11,7 +11,6 @@
 /* Connections are served one at a time, so a silent one must not hold up the others for long. */
 #define TIMEOUT_S 1u
 #define ACCEPT_PAUSE_US 10000u
-/* Nodes of 0.4.0 compare the text as well as the code. */
 #define VACANCY_TEXT "the node has no data and belongs to no cluster yet"
 
 static void hello_answer(struct vacancy *vacancy)

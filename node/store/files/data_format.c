@@ -70,11 +70,11 @@ static enum columba_error format_judge(const char *directory, const char *text,
                  directory, file.writer, file.format, CLUSTER_FORMAT_MAX);
         return ERR_NEWER_FORMAT;
     }
-    if (file.format < CLUSTER_FORMAT_MIN) {
+    if (file.format < STORED_FORMAT_MIN) {
         snprintf(out_text, ENGINE_TEXT_MAX_BYTES,
                  "%.250s was written by %s in format %lu; this is columba " COLUMBA_VERSION
                  ", which reads formats %u to %u: %s",
-                 directory, file.writer, file.format, CLUSTER_FORMAT_MIN, CLUSTER_FORMAT_MAX,
+                 directory, file.writer, file.format, STORED_FORMAT_MIN, CLUSTER_FORMAT_MAX,
                  file.format == 1 ? "convert the stopped cluster with columba-convert"
                                   : "start that version, or use another data directory");
         return ERR_OLDER_FORMAT;

@@ -2,12 +2,12 @@
  * The format of a data directory, told by a file of text named FORMAT in it:
  *
  *   columba data directory
- *   format 19
- *   written by columba 0.1.0
+ *   format 23
+ *   written by columba 0.7.0
  *
  * It is written before anything else and read before anything else, so that an old program never
  * touches what a newer one wrote. The number is a cluster format (base/cluster_format.h): a new
- * directory has the oldest, until the node raises it.
+ * directory has CLUSTER_FORMAT_MIN, until the node raises it.
  */
 #ifndef COLUMBA_NODE_STORE_DATA_FORMAT_H
 #define COLUMBA_NODE_STORE_DATA_FORMAT_H

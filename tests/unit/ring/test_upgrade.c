@@ -11,6 +11,11 @@
 /* Three formats, so that the rules are also held for the release after the next. */
 enum { OLD = CLUSTER_FORMAT_MIN, NEW, NEXT };
 
+static struct formats unfinalized(uint16_t supported)
+{
+    return (struct formats){supported, OLD, OLD, OLD};
+}
+
 static struct upgrade_view up(struct formats formats)
 {
     return upgrade_view_of(formats, true, PROTOCOL_OF_FORMAT(formats.supported));
@@ -30,7 +35,7 @@ static void expect(struct formats is, struct formats wanted)
 static void nothing_moves_until_the_operator_finalizes(void **state)
 {
     (void)state;
-    const struct formats upgraded = formats_oldest(NEW);
+    const struct formats upgraded = unfinalized(NEW);
     const struct upgrade_view others[] = {up(upgraded), up(upgraded)};
     expect(upgrade_next(upgraded, others, 2), upgraded);
     expect(upgrade_next(upgraded, NULL, 0), upgraded);
@@ -40,9 +45,9 @@ static void a_format_is_active_only_when_every_member_has_stored_it(void **state
 {
     (void)state;
     const struct formats stored = {NEW, OLD, NEW, OLD};
-    struct upgrade_view others[] = {up(stored), up(formats_oldest(NEW))};
-    expect(upgrade_next(formats_oldest(NEW), others, 2), stored);
-    others[1] = up(formats_oldest(OLD)); /* it went back just in time */
+    struct upgrade_view others[] = {up(stored), up(unfinalized(NEW))};
+    expect(upgrade_next(unfinalized(NEW), others, 2), stored);
+    others[1] = up(unfinalized(OLD)); /* it went back just in time */
     expect(upgrade_next(stored, others, 2), stored);
     others[1] = (struct upgrade_view){.is_heard = false};
     expect(upgrade_next(stored, others, 2), stored);
@@ -58,7 +63,7 @@ static void a_member_that_was_down_follows_the_active_format(void **state)
     const struct formats active = {NEW, OLD, NEW, NEW};
     const struct upgrade_view others[] = {down(active), {.is_heard = false}};
     expect(upgrade_next(formats_new(NEW), others, 2), active);
-    expect(upgrade_connected(formats_oldest(NEW), PROTOCOL_OF_FORMAT(NEW)), active);
+    expect(upgrade_connected(unfinalized(NEW), PROTOCOL_OF_FORMAT(NEW)), active);
     expect(upgrade_connected(active, PROTOCOL_OF_FORMAT(OLD)), active);
 }
 
@@ -79,8 +84,8 @@ static void a_new_cluster_finalizes_itself_but_a_new_member_does_not(void **stat
     others[1] = up(formats_new(NEW));
     expect(upgrade_next(formats_new(NEW), others, 2), (struct formats){NEW, NEW, NEW, OLD});
     expect(upgrade_next(formats_new(NEW), NULL, 0), (struct formats){NEW, NEW, NEW, NEW});
-    others[1] = down(formats_oldest(NEW));
-    expect(upgrade_next(formats_new(NEW), others, 2), formats_oldest(NEW));
+    others[1] = down(unfinalized(NEW));
+    expect(upgrade_next(formats_new(NEW), others, 2), unfinalized(NEW));
 }
 
 static void a_format_that_the_release_lacks_is_not_taken(void **state)
@@ -124,14 +129,15 @@ static void gossiped_formats_keep_their_bytes_and_nonsense_counts_as_the_oldest(
     (void)state;
     static const uint8_t golden[] = {0, 21, 0, 19, 0, 20, 0, 19};
     static const uint8_t active_above_stored[] = {0, 21, 0, 19, 0, 19, 0, 20};
-    const struct formats formats = {NEXT, OLD, NEW, OLD};
+    const struct formats formats = {21, 19, 20, 19};
+    const struct formats oldest = {19, 19, 19, 19};
     uint8_t bytes[FORMATS_BYTES];
     formats_encode(&formats, bytes);
     assert_memory_equal(bytes, golden, sizeof golden);
     expect(formats_decode(slice_of(golden, sizeof golden)), formats);
-    expect(formats_decode(slice_of(NULL, 0)), formats_oldest(OLD));
-    expect(formats_decode(slice_of(golden, sizeof golden - 1)), formats_oldest(OLD));
-    expect(formats_decode(slice_of(active_above_stored, FORMATS_BYTES)), formats_oldest(OLD));
+    expect(formats_decode(slice_of(NULL, 0)), oldest);
+    expect(formats_decode(slice_of(golden, sizeof golden - 1)), oldest);
+    expect(formats_decode(slice_of(active_above_stored, FORMATS_BYTES)), oldest);
 }
 
 int main(void)

@@ -84,7 +84,7 @@ struct act {
     bool needs_verdict; /* of the backend, if it brings a new text: act_check.h */
     /* Nothing but a new version, if the conversation exists: everybody reads the members anew. */
     bool only_confirms;
-    /* Of a REMOVE: its one user's messages are erased. It needs cluster format 22. */
+    /* Of a REMOVE: its one user's messages are erased. */
     bool is_erasure;
 
     /* Of the conversation as it was. */

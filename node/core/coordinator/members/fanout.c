@@ -523,8 +523,7 @@ static bool may_defer_block_check(const struct core *core, const struct op *op,
                                   const struct id *users, uint32_t count)
 {
     const struct fanout_order *order = &op->fanout->order;
-    if (order->kind == HAPPENED_TYPING || core->config.ignores_contacts ||
-        core->format < TELL_BLOCK_CHECK_SINCE) {
+    if (order->kind == HAPPENED_TYPING || core->config.ignores_contacts) {
         return false;
     }
     if (count != 2 || level_is_weak(level_for_loading(core, op, &order->sender))) {

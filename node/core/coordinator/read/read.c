@@ -125,8 +125,7 @@ static void read_begin_asking(struct core *core, struct op *op, uint16_t alive)
     retry_budget_earn(&core->read_pace);
     read->chosen = chosen;
     read->begun_ms = core->now_ms;
-    if ((read->query.flags & READ_FOLD) != 0 && chosen != alive &&
-        core->format >= READ_NO_WAIT_SINCE) {
+    if ((read->query.flags & READ_FOLD) != 0 && chosen != alive) {
         read->may_decline = chosen;
     }
     bool digest = false;

@@ -55,7 +55,7 @@ bool read_batch_add(struct core *core, struct read_batch *batch, struct op *op, 
     COLUMBA_ASSERT(read->query.table == TABLE_MESSAGE && read->query.keys.size == 1 + ID_BYTES);
     COLUMBA_ASSERT((read->query.flags & ~(uint32_t)READ_BATCH_FLAGS) == 0);
     const uint16_t node = partition_node(&core->cluster, &read->partition, position);
-    if (node == core->config.self || core->format < READ_BATCH_SINCE) {
+    if (node == core->config.self) {
         return false;
     }
     struct batch_entry *entry = op_allocate(batch->owner, sizeof *entry);

@@ -82,7 +82,7 @@ static bool position_write(struct core *core, struct op *op, struct message_reco
     COLUMBA_ASSERT(!writer.failed && response->position.size == size);
     COLUMBA_ASSERT(stream->responses > 0);
     response->nodes_unread = stream->count - stream->responses;
-    response->reached_ms = core->format >= RECORD_PARTS_SINCE ? reached_ms : 0;
+    response->reached_ms = reached_ms;
     return true;
 }
 

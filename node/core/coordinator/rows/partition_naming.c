@@ -47,7 +47,7 @@ bool partition_naming_add(struct core *core, struct op *op, const struct partiti
                           struct slice *packed, uint64_t *out_mark)
 {
     *out_mark = 0;
-    if (naming->name.size == 0 || core->format < TABLES_SINCE) {
+    if (naming->name.size == 0) {
         return true;
     }
     const uint64_t mark = XXH3_64bits_withSeed(naming->partition.bytes, ID_BYTES, day_stamp(core));

@@ -183,7 +183,6 @@ static void quorum_read(struct core *core, struct op *op)
 void wide_purge(struct core *core, struct op *op, const struct id *partition, struct slice key,
                 struct slice fragment, op_next *done)
 {
-    COLUMBA_ASSERT(core->format >= PURGE_SINCE);
     COLUMBA_ASSERT(key.size > 0 && fragment.size > 0);
     struct purge *purge = op_allocate(op, sizeof(*purge));
     if (purge == NULL) {

@@ -108,7 +108,7 @@ static void attempt_done(struct core *core, struct op *op)
     storing->may_be_stored = storing->may_be_stored || op->status.outcome_unknown;
     if (has_passed_a_fence(op)) {
         replicas_write(core, op, true, storing_end);
-    } else if (op->status.error != ERR_TOO_LARGE || core->format < PURGE_SINCE) {
+    } else if (op->status.error != ERR_TOO_LARGE) {
         storing_end(core, op);
     } else if (storing->attempts == ATTEMPTS_MAX) {
         overload_report(core, op);

@@ -11,8 +11,7 @@ static bool is_recent(const struct core *core, uint64_t seen_ms)
 
 static bool row_is_stale(const struct core *core, const struct device_row *row)
 {
-    return core->format >= IDLE_SESSIONS_SINCE && row->is_there && !row->has_lapsed &&
-           core->unix_ms >= row->seen_ms + SESSION_SEEN_MS &&
+    return row->is_there && !row->has_lapsed && core->unix_ms >= row->seen_ms + SESSION_SEEN_MS &&
            is_recent(core, row->seen_ms + SESSION_REFRESH_MS);
 }
 

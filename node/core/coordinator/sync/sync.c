@@ -487,7 +487,7 @@ static bool row_is_current(const struct core *core, const struct session *sessio
 {
     uint64_t refresh_ms = core->config.log_retention_ms / REFRESHES_PER_RETENTION;
     refresh_ms = refresh_ms < SESSION_REFRESH_MS ? refresh_ms : SESSION_REFRESH_MS;
-    if (core->format < IDLE_SESSIONS_SINCE || refresh_ms <= SESSION_SEEN_MS) {
+    if (refresh_ms <= SESSION_SEEN_MS) {
         return false;
     }
     const uint64_t age_ms = core->unix_ms - session->stored_unix_ms;

@@ -319,8 +319,7 @@ static uint64_t lapse_time_ms(const struct session *session)
 void sync_lapse_store(struct core *core, struct session *session, enum device_presence presence)
 {
     COLUMBA_ASSERT(presence != DEVICE_IS_THERE);
-    if (core->format < IDLE_SESSIONS_SINCE || session->stored_unix_ms == 0 ||
-        session->is_abandoned) {
+    if (session->stored_unix_ms == 0 || session->is_abandoned) {
         return;
     }
     uint8_t *buffer = effects_allocate(&core->effects, 2 * ROW_BYTES);

@@ -190,9 +190,6 @@ void activity_subscribe(struct core *core, uint16_t node)
 {
     struct activity *activity = &core->activity;
     COLUMBA_ASSERT(node != core->config.self);
-    if (core->format < IDLE_SESSIONS_SINCE) {
-        return;
-    }
     if (activity->active_s == NULL) {
         activity->due_ms = core->now_ms;
         activity->slot_count = core->config.sessions_max * SLOTS_PER_SESSION;

@@ -30,7 +30,6 @@ struct change {
     uint64_t sent_stamp; /* of the message */
     bool is_end_to_end;  /* the message is encrypted for devices */
     bool is_moderator;   /* the actor is an admin or an owner; looked up only where it matters */
-    bool has_old_format;
     bool needs_verdict;
     bool is_crowded;       /* it goes into a row of its own (crowd.h) */
     struct id affected[2]; /* whose message or pin it changes */

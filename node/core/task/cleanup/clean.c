@@ -133,8 +133,7 @@ static void keys_found(struct core *core, struct op *op, const struct event *eve
     uint64_t rows = 0;
     bool is_done = event->read_done.error == COLUMBA_OK && core->mode == NODE_SERVING &&
                    batch_has_room(&core->batch);
-    const bool may_drop_tables =
-        !is_at_hints(core) && !core->clean.are_tables_dropped && core->format >= TABLE_DROPS_SINCE;
+    const bool may_drop_tables = !is_at_hints(core) && !core->clean.are_tables_dropped;
     if (is_done && event->read_done.more && may_drop_tables) {
         tables_drop(core, op, *last);
         return;

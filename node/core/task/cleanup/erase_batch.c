@@ -334,9 +334,9 @@ static void task_update(struct core *core, const struct erase_batch *batch)
 }
 
 /* A scan that began without notes has missed writes, so notes wait for the next round's. */
-static bool notes_are_due(const struct core *core, const struct erase_batch *batch)
+static bool notes_are_due(const struct erase_batch *batch)
 {
-    if (batch->notes.is_on || !batch->has_subjects || core->format < ERASE_NOTES_SINCE) {
+    if (batch->notes.is_on || !batch->has_subjects) {
         return false;
     }
     const struct erase_pass *pass = &batch->pass;
@@ -354,12 +354,11 @@ static void notes_begin(struct core *core, struct op *op, struct erase_batch *ba
 static void prepare_step(struct core *core, struct op *op, struct erase_batch *batch)
 {
     const struct erase_stage *stage = &batch->head.stage;
-    const bool needs_subjects = stage->phase != PHASE_DRAIN || core->format >= ERASE_NOTES_SINCE;
-    if (needs_subjects && !batch->has_subjects) {
+    if (!batch->has_subjects) {
         erasure_entries_read(core, op, stage->batch, &batch->last_entry, entries_received);
         return;
     }
-    if (notes_are_due(core, batch)) {
+    if (notes_are_due(batch)) {
         notes_begin(core, op, batch);
         return;
     }

@@ -12,8 +12,7 @@
  * reports a finding for the same reason.
  *
  * A node scans its store once for a batch (erase_pass.h), before its first DRAIN. In SWEEP it then
- * follows its notes of later writes (erase_notes.h). Before ERASE_NOTES_SINCE it scans in every
- * SWEEP.
+ * follows its notes of later writes (erase_notes.h).
  */
 #ifndef COLUMBA_NODE_CORE_TASK_ERASE_BATCH_H
 #define COLUMBA_NODE_CORE_TASK_ERASE_BATCH_H
@@ -67,7 +66,7 @@ struct engine;
 
 /* Before the first step of every core that may write to the store. */
 enum columba_error erase_batch_load(struct core *core, struct engine *engine);
-/* A loaded core takes part from the first call on, which needs ERASURE_QUEUE_SINCE. */
+/* A loaded core takes part from the first call on. */
 struct erase_batch *erase_batch_configure(struct core *core, uint64_t delay_ms,
                                           uint64_t bytes_per_s);
 /* The shell has started the job that BATCH_COMPACTION_DUE asks for. */

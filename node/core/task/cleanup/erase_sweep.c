@@ -134,7 +134,6 @@ static void removal_begin(struct core *core, struct op *op, const struct row_key
     *op->act =
         (struct act){.conversation = key->partition, .kind = ACT_REMOVE, .role = MEMBER_PLAIN};
     op->act->is_erasure =
-        core->format >= ENCRYPTION_SINCE &&
         erasure_scope_of(&step->sweep->set, &step->leaver) == ERASE_USER_AND_MESSAGES;
     if (!act_subjects_keep(op, op->act, &member, 1)) {
         step_fail(core, op, ERR_NO_MEMORY);

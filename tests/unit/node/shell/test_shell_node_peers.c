@@ -69,6 +69,7 @@ static struct message welcome_of(const char *name, uint64_t later_ms, bool accep
 {
     return (struct message){.type = MESSAGE_WELCOME,
                             .welcome = {.protocol = PROTOCOL_VERSION_MIN,
+                                        .protocol_max = PROTOCOL_VERSION_MAX,
                                         .host_id = id_of_name(ID_HOST, slice_of_text(name)),
                                         .directory_id = shell_directory_id(name, later_ms),
                                         .accepts_loss = accepts_loss}};

@@ -158,17 +158,14 @@ static void a_new_ring_keeps_a_connection_with_its_polls_and_half_a_frame(void *
     assert_is_closed(&client);
 }
 
-static void a_new_ring_disconnects_only_older_clients_and_those_of_a_dropped_keyspace(void **state)
+static void a_new_ring_disconnects_only_the_clients_of_a_dropped_keyspace(void **state)
 {
     (void)state;
-    struct shell_client older;
     struct shell_client other;
     stepped_cluster(1, 1, "");
     ring_change("keyspace create other", 2);
-    connect_with(&older, "", PROTOCOL_OF_FORMAT(CARRYOVER_SINCE) - 1);
     connect_with(&other, "other", PROTOCOL_VERSION_MAX);
     ring_change("keyspace create third", 3);
-    assert_is_closed(&older);
     assert_int_equal(receive(&other, MESSAGE_WELCOME, NULL).welcome.keyspace_number, 1);
     ring_change("keyspace drop other", 4);
     assert_is_closed(&other);
@@ -271,7 +268,7 @@ int test_stepped_clients(void)
         STEPPED_TEST(a_drain_sends_waiting_devices_away_at_once),
         STEPPED_TEST(the_devices_of_a_connection_that_closes_are_offline),
         STEPPED_TEST(a_new_ring_keeps_a_connection_with_its_polls_and_half_a_frame),
-        STEPPED_TEST(a_new_ring_disconnects_only_older_clients_and_those_of_a_dropped_keyspace),
+        STEPPED_TEST(a_new_ring_disconnects_only_the_clients_of_a_dropped_keyspace),
         STEPPED_TEST(a_crowd_is_admitted_in_rounds_while_the_connected_are_served),
         STEPPED_TEST(a_handshake_that_has_begun_waits_when_others_have_used_the_time),
         STEPPED_TEST(a_nodes_address_overtakes_any_crowd_and_another_address_a_gateways),

@@ -294,6 +294,7 @@ static void impostor_says(int listening, const void *bytes, size_t size, const c
     assert_true(shell_client_receive(&impostor, &message, NULL));
     message = (struct message){.type = MESSAGE_WELCOME,
                                .welcome = {.protocol = PROTOCOL_VERSION_MIN,
+                                           .protocol_max = PROTOCOL_VERSION_MAX,
                                            .host_id = shell_hello(ROLE_NODE, 1).hello.host_id,
                                            .topology_version = 1,
                                            .document = slice_of_text("not looked at"),

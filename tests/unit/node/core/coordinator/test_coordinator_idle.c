@@ -58,21 +58,6 @@ static void a_short_retention_makes_the_writes_more_frequent(void **state)
     assert_in_range(row_writes(), 4, 7);
 }
 
-static void an_older_format_keeps_the_reads_and_writes(void **state)
-{
-    (void)state;
-    world_begin();
-    for (uint16_t node = 0; node < STAGE_NODES; node++) {
-        stage_core(world.stage, node)->format = IDLE_SESSIONS_SINCE - 1;
-    }
-    ben = (struct device){.user = "ben", .node = N2};
-    ben_listens_for(5 * MINUTE);
-    assert_true(row_writes() >= 5 && world.sent[MESSAGE_LOG_READ] >= 36);
-    stage_wait(world.stage, MINUTE);
-    assert_true(presence().is_online);
-    assert_int_equal(world.sent[MESSAGE_ACTIVITY] + world.sent[MESSAGE_LAST_SEEN], 0);
-}
-
 static enum fault { NO_FAULT, RESPONSE_LOST, POLLS_FAIL, PEERS_RESTART, OVERFLOW, FAULTS } fault;
 
 static bool bens_node_misses_events(uint16_t node, struct effect *effect)
@@ -403,7 +388,6 @@ int test_coordinator_idle(void)
     const struct CMUnitTest tests[] = {
         WORLD_TEST(an_idle_device_reads_nothing_and_writes_once_an_hour),
         WORLD_TEST(a_short_retention_makes_the_writes_more_frequent),
-        WORLD_TEST(an_older_format_keeps_the_reads_and_writes),
         WORLD_TEST(an_event_that_missed_the_node_arrives_whatever_happens_to_the_feed),
         WORLD_TEST(a_long_poll_lasts_a_minute_unless_a_peer_has_an_event),
         WORLD_TEST(presence_is_accurate_while_a_device_idles_and_after_it_vanishes),

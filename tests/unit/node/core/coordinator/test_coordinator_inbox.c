@@ -43,16 +43,12 @@ static const struct message *response_without_waiting(uint16_t node)
     return answer_to(request);
 }
 
-static void previews_take_one_request_for_each_peer_from_format_22_on(void **state)
+static void previews_take_one_request_for_each_peer(void **state)
 {
     (void)state;
     inbox_fill(ROWS, 10);
     assert_previews(told(N1, first_screen()), ROWS);
     assert_in_range(world.sent[MESSAGE_READ_BATCH] + world.sent[MESSAGE_READ], 2, 3);
-    counts_reset();
-    core_format_set(stage_core(world.stage, N1), 21);
-    assert_previews(told(N1, first_screen()), ROWS);
-    assert_int_equal(world.sent[MESSAGE_READ_BATCH], 0);
 }
 
 static void a_cached_preview_shows_a_change_and_repairs_it_before_the_response(void **state)
@@ -197,15 +193,12 @@ static void an_inbox_waits_when_all_replicas_reload_their_events(void **state)
     assert_previews(await(request), 2);
 }
 
-static void a_receipt_for_an_offline_user_reads_no_block_from_format_22_on(void **state)
+static void a_receipt_for_an_offline_user_reads_no_block(void **state)
 {
     (void)state;
     inbox_fill(1, 10);
     done(N1, marking("ben", &sends[0]));
     assert_int_equal(world.reads_of[TABLE_CONTACT], 0);
-    core_format_set(stage_core(world.stage, N1), 21);
-    done(N1, marking("ben", &sends[0]));
-    assert_int_equal(world.reads_of[TABLE_CONTACT], 1);
 }
 
 static bool hears_receipt(struct device *device, const struct message *send)
@@ -238,7 +231,7 @@ static void a_receipt_reaches_a_listener_only_if_a_quorum_shows_no_block(void **
 int test_coordinator_inbox(void)
 {
     const struct CMUnitTest tests[] = {
-        WORLD_TEST(previews_take_one_request_for_each_peer_from_format_22_on),
+        WORLD_TEST(previews_take_one_request_for_each_peer),
         WORLD_TEST(a_cached_preview_shows_a_change_and_repairs_it_before_the_response),
         WORLD_TEST(a_rejected_or_malformed_batch_is_retried_elsewhere_at_once),
         WORLD_TEST(a_late_batch_is_retried_and_counts_as_one_late_read),
@@ -247,7 +240,7 @@ int test_coordinator_inbox(void)
         WORLD_TEST(a_batch_survives_any_single_failure),
         WORLD_TEST(an_inbox_does_not_wait_for_a_replica_that_reloads_its_events),
         WORLD_TEST(an_inbox_waits_when_all_replicas_reload_their_events),
-        WORLD_TEST(a_receipt_for_an_offline_user_reads_no_block_from_format_22_on),
+        WORLD_TEST(a_receipt_for_an_offline_user_reads_no_block),
         WORLD_TEST(a_receipt_reaches_a_listener_only_if_a_quorum_shows_no_block),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

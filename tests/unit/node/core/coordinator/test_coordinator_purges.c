@@ -190,17 +190,6 @@ static void a_purge_waits_for_a_replica_that_is_down(void **state)
     assert_groups(N3, CONSISTENCY_ONE, 0, 2);
 }
 
-static void nothing_is_purged_before_the_upgrade_is_finalized(void **state)
-{
-    (void)state;
-    world_begin();
-    for (unsigned node = 0; node < STAGE_NODES; node++) {
-        stage_core(world.stage, (uint16_t)node)->format = PURGE_SINCE - 1;
-    }
-    churn(0, GROUPS_PER_ROW);
-    assert_answered(ERR_TOO_LARGE, N1, writing(ADD, GROUPS_PER_ROW));
-}
-
 static struct cell element_of(const char *subkey, uint64_t stamp)
 {
     return (struct cell){COLUMN_WIDE_ELEMENT, TEXT(subkey), stamp, .value = slice_of("", 1)};
@@ -235,7 +224,6 @@ int test_coordinator_purges(void)
         WORLD_TEST(a_conditional_write_that_is_decided_survives_a_purge),
         WORLD_TEST(an_imported_horizon_removes_only_elements_of_its_own_sets),
         WORLD_TEST(a_purge_waits_for_a_replica_that_is_down),
-        WORLD_TEST(nothing_is_purged_before_the_upgrade_is_finalized),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -4,7 +4,6 @@
 #include <stdio.h>
 
 #include "node/core/machine/background.h"
-#include "node/core/task/thread_backfill.h"
 #include "node/store/row/truncation.h"
 #include "proto/device_keys.h"
 #include "proto/report.h"
@@ -208,23 +207,6 @@ static void bad_requests_are_rejected(void **state)
     for (size_t i = 0; i < COUNT_OF(requests); i++) {
         assert_asked(requests[i], ERR_INVALID);
     }
-}
-
-static void an_unfinalized_cluster_stores_nothing_new(void **state)
-{
-    (void)state;
-    core_format_set(solo.core, TABLES_SINCE - 1);
-    assert_asked(WRITE(ANN, .key = TEXT("a"), .columns = CITY), COLUMBA_OK);
-    assert_false(is_named(ANN));
-    assert_asked(WRITE(ANN, .rows = numbered(0, 2)), ERR_NOT_SUPPORTED);
-    assert_asked(WRITE(ANN, .only_names = true), ERR_NOT_SUPPORTED);
-    assert_asked(MESSAGE(TABLE_CLEAR, .table_clear = {TEXT("orders"), .stamp = stamp_next()}),
-                 ERR_NOT_SUPPORTED);
-    core_format_set(solo.core, TABLES_SINCE);
-    assert_int_equal(count(PARTITIONS_UNNAMED, NOTHING, 0).rows, 1);
-    assert_asked(WRITE(ANN, .key = TEXT("b"), .columns = CITY), COLUMBA_OK);
-    assert_int_equal(count(PARTITIONS_UNNAMED, NOTHING, 0).rows, 0);
-    assert_int_equal(count(PARTITIONS_OF_TABLE, ORDERS, 0).rows, 2);
 }
 
 /* ---- names ---- */
@@ -464,7 +446,6 @@ int main(void)
         TEST(one_full_row_rejects_the_whole_batch),
         TEST(a_batch_and_a_put_do_not_overfill_a_row_together),
         TEST(bad_requests_are_rejected),
-        TEST(an_unfinalized_cluster_stores_nothing_new),
         TEST(a_name_costs_a_put_no_read_and_no_commit),
         TEST(unnamed_partitions_are_found_page_by_page_but_not_columbas_own),
         TEST(a_name_is_purged_only_after_its_rows),

@@ -73,6 +73,34 @@ static struct message written_make(char letter, const struct message *asked)
                                          .membership_version = letter == 'N' ? 9 : 8});
 }
 
+static struct message_status outcome;
+static bool has_outcome;
+
+static void outcome_note(struct core *core, struct op *op)
+{
+    outcome = op->status;
+    has_outcome = true;
+    op_end(core, op);
+}
+
+/* As answer_after, for one write. A request would go on to purge a full row. */
+static const struct message_status *outcome_after(uint64_t ms, const char *letters,
+                                                  enum consistency level)
+{
+    const struct partition of = partition_conversation(&solo.core->cluster, &partition);
+    script = letters;
+    has_outcome = false;
+    write_start(solo.core, op_begin_coordinated(solo.core), &of,
+                &message_write_of(partition, partition, "hi")->write, level, outcome_note);
+    solo_play();
+    solo_wait(ms == 0 ? 0 : ms - 1);
+    assert_true(ms == 0 || !has_outcome);
+    solo_wait(ms == 0 ? 0 : 1);
+    assert_string_equal(script, "");
+    assert_true(has_outcome);
+    return &outcome;
+}
+
 static void a_failed_write_says_whether_it_may_be_there_and_only_then_leaves_hints(void **state)
 {
     (void)state;
@@ -110,18 +138,12 @@ static void a_failed_write_says_whether_it_may_be_there_and_only_then_leaves_hin
         {"ccc", 1, ERR_ID_CONFLICT, false, false, 0, 0},
     };
     static const uint32_t levels[] = {0, CONSISTENCY_ONE, CONSISTENCY_QUORUM, CONSISTENCY_ALL};
-    elsewhere_begin(PARTITION_WIDE, written_make);
-    solo.core->format = PURGE_SINCE - 1; /* so that a full row ends the request */
+    elsewhere_begin(PARTITION_CONVERSATION, written_make);
     for (size_t i = 0; i < COUNT_OF(cases); i++) {
         const struct core_counters before = solo_counters();
         const struct message_status *status =
-            &answer_after(
-                 cases[i].waits ? solo.config.write_timeout_ms : 0, cases[i].script,
-                 MESSAGE(WIDE_WRITE, .wide_write = {.partition = partition,
-                                                    .key = TEXT("a"),
-                                                    .columns = column_of("n", TEXT("v"), 0),
-                                                    .consistency = levels[cases[i].needed]}))
-                 ->status;
+            outcome_after(cases[i].waits ? solo.config.write_timeout_ms : 0, cases[i].script,
+                          levels[cases[i].needed]);
         assert_int_equal(status->error, cases[i].error);
         assert_int_equal(status->outcome_unknown, cases[i].is_unknown);
         assert_int_equal(status->needed, cases[i].needed);

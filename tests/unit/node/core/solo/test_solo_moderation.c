@@ -149,46 +149,6 @@ static void a_message_in_flight_moves_behind_a_clearing(void **state)
     assert_true(late.moved_to_ms > message_id_unix_ms(&bye));
 }
 
-static void no_new_column_is_written_before_the_format_is_active(void **state)
-{
-    (void)state;
-    const struct message *const requests[] = {
-        MESSAGE(USER_SUSPEND, .user_suspend.user = TEXT("eve")),
-        MESSAGE(PROFILE_SET, .profile_set.user = TEXT("eve")),
-        MESSAGE(CONVERSATION_CLEAR, .conversation_clear.conversation = CLUB),
-        MESSAGE(MEMBERS_CHANGE, .members_change.kind = BAN_SET),
-        MESSAGE(CONVERSATION_CREATE, .conversation_create.avatar = TEXT("a")),
-        MESSAGE(CONVERSATION_SET, .conversation_set.sets_fields = true)};
-    for (uint64_t i = 0; i < 2 * COUNT_OF(requests); i++) {
-        solo_step(&(struct event){.type = EVENT_REQUEST,
-                                  .request = {.connection = 1,
-                                              .request_id = UINT32_MAX + i,
-                                              .node = NODE_NONE,
-                                              .has_old_format = true,
-                                              .is_new_cluster = i % 2,
-                                              .message = requests[i / 2]}});
-        assert_int_equal(error_of(solo_answer(UINT32_MAX + i)),
-                         i % 2 ? ERR_STARTING : ERR_NOT_SUPPORTED);
-    }
-}
-
-static void the_encryption_setting_waits_for_its_format(void **state)
-{
-    (void)state;
-    const struct message *const requests[] = {
-        MESSAGE(CONVERSATION_CREATE, .conversation_create.encryption = ENCRYPTION_PLAIN),
-        MESSAGE(CONVERSATION_SET, .conversation_set.encryption = ENCRYPTION_END_TO_END)};
-    for (uint64_t i = 0; i < COUNT_OF(requests); i++) {
-        solo_step(&(struct event){.type = EVENT_REQUEST,
-                                  .request = {.connection = 1,
-                                              .request_id = UINT32_MAX + i,
-                                              .node = NODE_NONE,
-                                              .lacks_format_22 = true,
-                                              .message = requests[i]}});
-        assert_int_equal(error_of(solo_answer(UINT32_MAX + i)), ERR_NOT_SUPPORTED);
-    }
-}
-
 static const struct message *secure_send_of(const char *body, const char *media_url)
 {
     const struct content content = {.type = CONTENT_TYPE_END_TO_END,
@@ -418,8 +378,6 @@ int test_solo_moderation(void)
         TEST(a_block_holds_when_the_blocker_returns_but_not_for_a_successor),
         TEST(a_block_finds_a_direct_conversation_before_its_first_message),
         TEST(a_message_in_flight_moves_behind_a_clearing),
-        TEST(no_new_column_is_written_before_the_format_is_active),
-        TEST(the_encryption_setting_waits_for_its_format),
         TEST(a_setting_that_another_node_has_changed_decides),
         TEST(details_are_accepted_up_to_their_limits),
         TEST(reports_of_one_millisecond_are_listed_in_their_order),

@@ -192,16 +192,42 @@ static void chunk_count(const struct read_query *query)
     chunks += query->is_chunk;
 }
 
+static bool entry_drop(void *batch, struct slice key, struct slice row)
+{
+    (void)row;
+    if (row_key_table(key) == TABLE_THREAD) {
+        solo.engine->table->batch_drop(batch, key);
+    }
+    return true;
+}
+
+static void index_drop(void)
+{
+    const struct engine_table *table = solo.engine->table;
+    struct engine_batch *batch = table->batch_create(solo.engine);
+    const struct key_bytes begin = tokens_begin_key(0), end = tokens_end_key(UINT64_MAX);
+    const struct engine_scan scan = {.space = SPACE_ROWS,
+                                     .tier = TIER_ALL,
+                                     .begin = key_slice(&begin),
+                                     .end = key_slice(&end),
+                                     .visit = entry_drop,
+                                     .context = batch};
+    assert_int_equal(table->scan(solo.engine, &scan), COLUMBA_OK);
+    assert_int_equal(table->commit(solo.engine, batch, true), COLUMBA_OK);
+    table->batch_destroy(batch);
+    solo_start();
+}
+
 static void replies_of_an_older_format_are_indexed_once(void **state)
 {
     (void)state;
-    core_format_set(solo.core, PROFILES_SINCE - 1);
     replies_import(parent_send(), 700);
+    index_drop();
     assert_replies(0);
     solo.before_read = chunk_count;
     for (unsigned start = 0; start < 2; start++) {
         chunks = 0;
-        core_format_set(solo.core, PROFILES_SINCE);
+        thread_backfill_start(solo.core);
         solo_wait(10 * SECOND_MS);
         assert_int_equal(chunks > 0, start == 0);
         assert_replies(700);

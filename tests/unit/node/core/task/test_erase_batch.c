@@ -31,7 +31,6 @@
 #define CONTENT_BYTES 128U
 
 static struct race_world *world;
-static uint16_t format;
 static unsigned answers;
 
 static struct erase_batch *batch_of(uint16_t node)
@@ -134,7 +133,6 @@ static void turn(void)
 {
     for (uint16_t node = 0; node < RACE_NODES; node++) {
         struct core *core = race_core(world, node);
-        core->format = format;
         if (erase_batch_configure(core, 0, BYTES_PER_S)->state == BATCH_COMPACTION_DUE) {
             erase_batch_compacting(core);
             erase_batch_compacted(core, COLUMBA_OK);
@@ -254,7 +252,6 @@ static void stores_were_read_once(void)
 static int world_begin(void **state)
 {
     (void)state;
-    format = ERASE_NOTES_SINCE;
     world = race_world_create(&(struct race_options){.fanout_members_max = 100,
                                                      .recent_messages = 1024,
                                                      .handles = {0, 1, 2},
@@ -345,14 +342,25 @@ static void a_new_core_notes_its_first_write_and_a_crash_keeps_the_note(void **s
     stores_were_read_once();
 }
 
-static void a_scan_that_began_before_the_upgrade_is_repeated(void **state)
+static bool is_saved_without_notes(const struct erase_batch *batch)
+{
+    (void)batch;
+    bool is_saved = true;
+    for (uint16_t node = 0; node < RACE_NODES; node++) {
+        is_saved = is_saved && saved_format(node) == ERASE_BATCH_FORMAT_WITHOUT_NOTES;
+    }
+    return is_saved;
+}
+
+static void a_scan_that_was_saved_without_notes_is_repeated(void **state)
 {
     (void)state;
-    format = ERASE_NOTES_SINCE - 1;
     run_until(is_half_scanned);
-    assert_int_equal(saved_format(0), ERASE_BATCH_FORMAT_WITHOUT_NOTES);
+    for (uint16_t node = 0; node < RACE_NODES; node++) {
+        race_core(world, node)->erase.batch->notes.is_on = false;
+    }
+    run_until(is_saved_without_notes);
     subject_writes_late();
-    format = ERASE_NOTES_SINCE;
     for (uint16_t node = 0; node < RACE_NODES; node++) {
         race_restart(world, node, true, 0);
     }
@@ -385,7 +393,7 @@ int main(void)
         TEST(a_node_that_does_not_report_delays_no_other_scan),
         TEST(a_write_behind_the_scan_is_erased),
         TEST(a_new_core_notes_its_first_write_and_a_crash_keeps_the_note),
-        TEST(a_scan_that_began_before_the_upgrade_is_repeated),
+        TEST(a_scan_that_was_saved_without_notes_is_repeated),
         TEST(a_rebuild_discards_the_progress),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

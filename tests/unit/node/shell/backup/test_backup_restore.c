@@ -11,7 +11,7 @@ static void a_store_is_opened_as_configured_and_one_that_is_filled_at_full_speed
     struct engine *engine;
     config_make(&config, "b", "b",
                 TWO "block_cache_size: 6GiB\nbackground_write_rate: 5GiB\nbackground_threads: 7\n"
-                    "direct_reads: true\nlimits: {engine_open_files: 99}\n");
+                    "limits: {engine_open_files: 99}\n");
     config.backup_journal_ms = 2001;
     config.memtable_bytes = 8 * CONFIG_GIB;
     config.disk_reserve_bytes = 7 * CONFIG_GIB;
@@ -459,9 +459,19 @@ static void one_restored_node_does_not_raise_its_clusters_format(void **state)
     manifest_change("a", "1", "data_format", CLUSTER_FORMAT_MAX);
     asked.rebuilds = true;
     restore("a", THREE);
-    const struct upgrade_view view = {true, true, data.directory.formats};
-    assert_int_equal(upgrade_next(formats_oldest(CLUSTER_FORMAT_MAX), &view, 1).stored,
-                     CLUSTER_FORMAT_MIN);
+    assert_int_equal(data.directory.formats.stored, CLUSTER_FORMAT_MIN);
+}
+
+static void a_backup_of_the_oldest_format_is_raised(void **state)
+{
+    (void)state;
+    data_open("a", "a", ONE);
+    back_up("1");
+    manifest_change("a", "1", "data_format", STORED_FORMAT_MIN);
+    restore("a", ONE);
+    assert_int_equal(data.directory.formats.origin, STORED_FORMAT_MIN);
+    assert_int_equal(data.directory.formats.stored, CLUSTER_FORMAT_MIN);
+    assert_int_equal(data.directory.formats.active, CLUSTER_FORMAT_MIN);
 }
 
 static void it_is_told_which_backup_it_is_and_what_that_lacks(void **state)
@@ -709,6 +719,7 @@ int test_backup_restore(void)
         TEST(a_damaged_part_is_skipped_while_the_others_are_a_quorum),
         TEST(the_part_of_a_rebuilding_node_makes_no_quorum),
         TEST(one_restored_node_does_not_raise_its_clusters_format),
+        TEST(a_backup_of_the_oldest_format_is_raised),
         TEST(it_is_told_which_backup_it_is_and_what_that_lacks),
         TEST(no_node_starts_with_what_an_interrupted_restore_left),
         TEST(whichever_write_fails_all_is_there_or_no_node_starts),

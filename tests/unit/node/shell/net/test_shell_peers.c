@@ -63,6 +63,7 @@ static struct message welcome_of(const char *name)
     return (struct message){
         .type = MESSAGE_WELCOME,
         .welcome = {.protocol = PROTOCOL_VERSION_MAX,
+                    .protocol_max = PROTOCOL_VERSION_MAX,
                     .host_id = id_of_name(ID_HOST, slice_of_text(name)),
                     .cluster_name = slice_of_text("test"),
                     .directory_id = shell_directory_id(name, 0)},
