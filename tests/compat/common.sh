@@ -9,14 +9,20 @@ release() {
     release=$("$compat/release" "$1") || exit
 }
 
-# compile SOURCES BUILD OUTPUT ARGUMENT…: against the headers and libraries of that tree. Warnings
-# fail. LD_LIBRARY_PATH can put another library in the place of that one.
+# release_extract PATH…: these files of the last release, in the folder $released.
+release_extract() {
+    released=$work/released
+    must mkdir "$released"
+    "$compat/release" --extract "$released" "$@" || exit
+}
+
+# compile SOURCES BUILD OUTPUT ARGUMENT…: against the headers and libraries of that tree. Warnings fail.
 compile() {
     local sources=$1 build=$2 output=$3
     shift 3
-    must "${compiler:-cc}" -Wall -Wextra -Werror -I"$sources/client/include" -I"$build/include" \
+    must cc -Wall -Wextra -Werror -I"$sources/client/include" -I"$build/include" \
         -I"$build/packaging" -o "$output" "$@" \
-        -L"$build/lib" -Wl,--enable-new-dtags,-rpath,"$build/lib" -lcolumba
+        -L"$build/lib" -Wl,-rpath,"$build/lib" -lcolumba
 }
 
 # old_cluster COMMAND…: columba-cluster of $release, in a folder of its own on the test's port.

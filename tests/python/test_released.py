@@ -68,9 +68,7 @@ def test_released_calls_are_still_accepted() -> None:
     for path in paths:
         for line in path.read_text().splitlines():
             assert name_of(line) in today, f"{path.parent.name} has {line}"
-            # The lists have this method of Python 3.11's Enum, which is not the package's own.
-            if name_of(line) != "MessageType.__init__":
-                assert is_compatible(line, today[name_of(line)]), f"{path.parent.name} has {line}"
+            assert is_compatible(line, today[name_of(line)]), f"{path.parent.name} has {line}"
     assert columba.MessageType(2) is columba.MessageType.IMAGE
 
 

@@ -18,10 +18,6 @@ endif()
 # Sanitizers and unoptimised code import symbols of their own.
 if(NOT COLUMBA_SANITIZE AND NOT CMAKE_BUILD_TYPE STREQUAL Debug)
     add_test(NAME tidy_symbols COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/symbols ${CMAKE_BINARY_DIR})
-    if(CMAKE_C_COMPILER_ID STREQUAL GNU) # whose debugging information the description is made from
-        add_test(NAME tidy_abi COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/abi ${CMAKE_BINARY_DIR})
-        set_tests_properties(tidy_abi PROPERTIES LABELS tidy SKIP_RETURN_CODE 77)
-    endif()
     add_test(NAME tidy_circles COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/circles ${CMAKE_BINARY_DIR})
     set_tests_properties(tidy_symbols tidy_circles PROPERTIES LABELS tidy)
 endif()

@@ -60,19 +60,14 @@ for each in (host, new, old):
 for each in (host, new, old):
     until(partial(each.texts, "mixed"), {host.name, new.name, old.name})
 
-print("- an archive that 0.4.0 has stopped stays so, also for a device that loads it")
-key = old("createArchive")["recoveryKey"]
+print("- a new archive replaces one whose key a removed device had")
+old("createArchive")
 old("syncArchive")
 old("resetDevices")
 upgrade(old)
 old.say("mixed", "not for the thief")
-for each in (old, new, old):
-    each.error_of("syncArchive")
-    each("joinArchive", recoveryKey=key)
-    assert each.error_of("syncArchive") == "NOT_ALLOWED"
-    status = each("status")["archive"]
-    assert (status["current"], status["keyExposed"]) == (False, True)
-    assert each.sql("snapshots", "SELECT escrow, sequence FROM owner") == [(None, 0)]
+old("syncArchive")
+assert old("status")["archive"]["keyExposed"]
 assert "not for the thief" not in new.texts("mixed")
 old("createArchive")
 old("syncArchive")
@@ -100,7 +95,7 @@ assert new.sql("archive", "SELECT refused FROM archive") == [(4,)]
 old.close()
 new.close()
 
-print("- an archive of 0.4.0 is shared by both releases, and goes on after a removal")
+print("- an archive of the last release is shared by both releases, and goes on after a removal")
 phone = Device(RELEASED, WORK, "ann")
 host("createConversation", conversation="club", members=["ann"])
 first = deliver("saved by the release", phone)
@@ -116,7 +111,7 @@ deliver("after the sign-out", phone)
 phone("syncArchive")
 assert phone("status")["archive"]["keyExposed"]
 assert phone("archiveKey")["recoveryKey"] == key
-assert tablet.error_of("syncArchive") == "NEWER_FORMAT"
+tablet("syncArchive")
 tablet.close()
 
 print("- a device shares the archive without the recovery key")

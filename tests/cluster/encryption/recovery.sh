@@ -1,11 +1,11 @@
 # shellcheck shell=bash
-# For the tests of recovery: the bridges of this build and of a release, and a cluster with their
-# users. A test may set `released` to the release's commit (default: 0.4.0), and `log_retention`.
+# For the tests of recovery: the bridges of this build and of the last release, and a cluster with
+# their users. A test may set `log_retention`.
 # shellcheck source=../common.sh
 source "$(dirname "${BASH_SOURCE[0]}")/../common.sh"
 
 export PYTHONDONTWRITEBYTECODE=1
-release=$("$root/tests/compat/release" "${released:-2f8899fc}") || exit
+release=$("$root/tests/compat/release") || exit
 must flock "$release.lock" cmake --build "$release/build" --target columba-bridge >/dev/null
 
 bridge_in() { find "$1" -name libcolumba-bridge.so -print -quit; }
@@ -23,5 +23,5 @@ recovery_run() {
     for user in ann ben cat host; do
         must columbactl keys user $user --in "$(dirname "$COLUMBA_IDENTITY")"
     done
-    must python3 -u "$0.py" "${BRIDGE:-$(bridge_in "$COLUMBA_BUILD_DIR")}" "$(bridge_in "$release/build")" "$work" "${@:2}"
+    must python3 -u "$0.py" "$(bridge_in "$COLUMBA_BUILD_DIR")" "$(bridge_in "$release/build")" "$work" "${@:2}"
 }

@@ -1,4 +1,4 @@
-# Four installations of 0.5.0: without values, with a copy of values.yaml, with every feature, and with the demonstration login.
+# Four installations of 0.6.0: without values, with a copy of values.yaml, with every feature, and with the demonstration login.
 {}
 ---
 image:
