@@ -1,4 +1,4 @@
-# What earlier releases wrote, and what was written for them. tests/compat/release builds them.
+# What was written for the last release, and the data of the first. See README.md.
 if(NOT COLUMBA_ROCKSDB OR COLUMBA_SANITIZE)
     return()
 endif()
@@ -17,27 +17,33 @@ function(columba_compat_test name script)
 endfunction()
 
 columba_compat_test(convert convert)
-columba_compat_test(sized sized)
+columba_compat_test(convert_chat convert_chat ARGUMENTS ncar-zulip irc-channels irc-threads LABELS slow)
 columba_compat_test(names released_names)
 set_tests_properties(compat_names PROPERTIES FIXTURES_REQUIRED relay)
+columba_compat_test(upgrade ../cluster/operations/upgrade)
 
-# These build a release.
-foreach(name first_library first_programs released_import)
-    columba_compat_test(${name} ${name})
+# One build is enough for the manual, as in tests/docs.
+if(CMAKE_BUILD_TYPE STREQUAL Debug OR NOT CMAKE_C_COMPILER_ID STREQUAL GNU)
+    return()
+endif()
+columba_compat_test(examples manual_examples)
+columba_compat_test(reference manual_reference)
+
+# The last release's pages that run something. Two are left out:
+#   upgrade    is about earlier releases, and prints the cluster format; compat_upgrade takes its steps
+#   web-chat   starts examples/web_chat, which is an application of this tree's npm workspace
+foreach(page README tutorial addresses android backup c-app convert deploy devices encryption erase files
+        gateway import-export install keys keyspace-data kotlin kubernetes login messaging
+        migrate-from-cassandra monitor notifications operate public-chat python recover relay rows scale
+        send-check shell typescript webhooks)
+    columba_compat_test(page_${page} manual_page ARGUMENTS ${page})
 endforeach()
-foreach(commit 3381cf42 a2d93daa 75909997 2f8899fc 1432f11c)
-    columba_compat_test(library_${commit} released_library ARGUMENTS ${commit})
-    columba_compat_test(upgrade_${commit} ../cluster/operations/upgrade ARGUMENTS ${commit})
-endforeach()
-foreach(commit a2d93daa 75909997 2f8899fc 1432f11c)
-    columba_compat_test(bindings_${commit} released_bindings ARGUMENTS ${commit})
-endforeach()
-foreach(commit 75909997 2f8899fc 1432f11c)
-    columba_compat_test(tunnel_${commit} released_tunnel ARGUMENTS ${commit})
-endforeach()
-columba_compat_test(changes_1432f11c released_changes ARGUMENTS 1432f11c)
-columba_compat_test(trace_1432f11c released_trace ARGUMENTS 1432f11c)
-columba_compat_test(upgrade_rebuild upgrade_rebuild ARGUMENTS 1432f11c)
-columba_compat_test(erase_upgrade ../cluster/operations/erase_upgrade ARGUMENTS 2f8899fc)
-columba_compat_test(convert_chat convert_chat ARGUMENTS ncar-zulip)
-columba_compat_test(convert_irc convert_chat ARGUMENTS irc-channels irc-threads LABELS slow)
+set_property(TEST compat_page_relay compat_page_webhooks compat_page_public-chat compat_page_send-check
+    APPEND PROPERTY FIXTURES_REQUIRED relay)
+set_property(TEST compat_page_python compat_page_keyspace-data compat_page_public-chat
+    APPEND PROPERTY FIXTURES_REQUIRED python_tools)
+set_tests_properties(compat_page_typescript PROPERTIES FIXTURES_REQUIRED npm_cache
+    ENVIRONMENT_MODIFICATION PATH=path_list_prepend:${CMAKE_SOURCE_DIR}/tests/web/pinned)
+set_tests_properties(compat_page_kotlin PROPERTIES FIXTURES_REQUIRED kotlin)
+set_tests_properties(compat_page_android PROPERTIES
+    FIXTURES_REQUIRED "kotlin;phones_bundle;kotlin_android_tools")
