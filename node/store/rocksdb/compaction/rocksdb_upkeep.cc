@@ -111,8 +111,12 @@ class Claims : public EventListener
         jobs_.erase(job.job_id);
     }
 
-    void OnFlushCompleted(DB *database, const FlushJobInfo &) override
+    void OnFlushCompleted(DB *database, const FlushJobInfo &job) override
     {
+        if (job.cf_name == kDefaultColumnFamilyName) {
+            const std::lock_guard<std::mutex> lock(mutex_);
+            flushed_ = std::max(flushed_.load(), job.largest_seqno);
+        }
         database_ = database;
         changes_++;
     }
@@ -120,6 +124,12 @@ class Claims : public EventListener
     uint64_t Changes() const
     {
         return changes_;
+    }
+
+    /* Every row that is still in a memtable is newer. */
+    SequenceNumber Flushed() const
+    {
+        return flushed_;
     }
 
     DB *Database() const
@@ -164,6 +174,7 @@ class Claims : public EventListener
 
     std::atomic<DB *> database_{nullptr};
     std::atomic<uint64_t> changes_{0};
+    std::atomic<SequenceNumber> flushed_{0};
     std::mutex mutex_;
     std::map<int, Job> jobs_;
     uint64_t asked_bytes_ = 0;
@@ -256,10 +267,11 @@ size_t rocksdb_upkeep_level0(const rocksdb_options_t *options, upkeep_table *out
                              size_t count_max)
 {
     ColumnFamilyMetaData rows;
+    const SequenceNumber flushed = claims_of(options).Flushed();
     claims_of(options).Database()->GetColumnFamilyMetaData(&rows);
     size_t count = 0;
     for (const SstFileMetaData &table : rows.levels[0].files) {
-        if (table.being_compacted || count == count_max) {
+        if (table.being_compacted || table.largest_seqno > flushed || count == count_max) {
             break;
         }
         out_tables[count++] = {table.file_number, table.size};

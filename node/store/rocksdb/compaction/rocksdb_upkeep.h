@@ -53,7 +53,9 @@ struct upkeep_table {
 /* How many flushes and merges have ended in a watched database. The two calls below need one,
  * because RocksDB shows a listener its database only then. */
 uint64_t rocksdb_upkeep_changes(const rocksdb_options_t *options);
-/* Lists level 0 of the rows from the newest table, up to one that is being compacted. */
+/* Lists level 0 of the rows from the newest table, up to one that is being compacted. It lists
+ * nothing while an ingested table is newer than the last flush: RocksDB 7.8 reports corruption when
+ * the sequence numbers of a flush enclose those of a merged table. */
 size_t rocksdb_upkeep_level0(const rocksdb_options_t *options, struct upkeep_table *out_tables,
                              size_t count_max);
 /* Compacts such neighbours into one table of level 0. It fails as any other compaction does, and

@@ -115,12 +115,68 @@ static void a_merge_waits_until_reads_have_paid_for_it_and_it_fits(void **state)
     store_close(&store);
 }
 
+static const char OLD_KEYS[3][ROCKSDB_PREFIX_BYTES] = {"old 1", "old 2", "old 3"};
+static const char NEW_KEY[ROCKSDB_PREFIX_BYTES] = "new";
+
+static void row_put(struct store *store, const char *key)
+{
+    char *errptr = NULL;
+    rocksdb_writeoptions_t *write = rocksdb_writeoptions_create();
+    rocksdb_put(store->database, write, key, ROCKSDB_PREFIX_BYTES, "", 0, &errptr);
+    rocksdb_writeoptions_destroy(write);
+    assert_null(errptr);
+}
+
+static void table_ingest(struct store *store, const char *key)
+{
+    char path[PATH_MAX];
+    char *errptr = NULL;
+    snprintf(path, sizeof path, "%s/ingest.sst", directory);
+    rocksdb_envoptions_t *file = rocksdb_envoptions_create();
+    rocksdb_sstfilewriter_t *writer = rocksdb_sstfilewriter_create(file, store->setup.rows);
+    rocksdb_ingestexternalfileoptions_t *ingest = rocksdb_ingestexternalfileoptions_create();
+    rocksdb_sstfilewriter_open(writer, path, &errptr);
+    rocksdb_sstfilewriter_put(writer, key, ROCKSDB_PREFIX_BYTES, "", 0, &errptr);
+    rocksdb_sstfilewriter_finish(writer, &errptr);
+    rocksdb_ingest_external_file(store->database, (const char *[]){path}, 1, ingest, &errptr);
+    rocksdb_ingestexternalfileoptions_destroy(ingest);
+    rocksdb_sstfilewriter_destroy(writer);
+    rocksdb_envoptions_destroy(file);
+    assert_null(errptr);
+}
+
+/* As when a restored node streams while clients write. Each ingested table overlaps the last level,
+ * so it goes to level 0, with a sequence number between those of two rows in the memtable. */
+static void ingested_tables_are_merged_only_after_the_rows_before_them_are_flushed(void **state)
+{
+    (void)state;
+    static struct store store;
+    store_open(&store);
+    for (unsigned i = 0; i < 3; i++) {
+        row_put(&store, OLD_KEYS[i]);
+    }
+    tables_add(&store, 1);
+    rocksdb_compact_range(store.database, NULL, 0, NULL, 0);
+
+    row_put(&store, NEW_KEY);
+    for (unsigned i = 0; i < 3; i++) {
+        table_ingest(&store, OLD_KEYS[i]);
+    }
+    (void)tables_after_tick(&store, 4 * RUN_SEEKS, UINT64_MAX);
+    tables_add(&store, 1);
+    assert_int_equal(tables_after_tick(&store, 8 * RUN_SEEKS, UINT64_MAX), 1);
+    store_close(&store);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_run_has_three_tables_and_ends_before_a_larger_tier),
         cmocka_unit_test_setup_teardown(a_merge_waits_until_reads_have_paid_for_it_and_it_fits,
                                         make_directory, remove_directory),
+        cmocka_unit_test_setup_teardown(
+            ingested_tables_are_merged_only_after_the_rows_before_them_are_flushed, make_directory,
+            remove_directory),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
