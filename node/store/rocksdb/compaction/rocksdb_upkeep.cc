@@ -79,6 +79,13 @@ class Limiter : public RateLimiter
     write_rate rate_;
 };
 
+/* 0: it is gone. */
+uint64_t file_bytes(const std::string &path)
+{
+    struct stat file;
+    return stat(path.c_str(), &file) == 0 ? static_cast<uint64_t>(file.st_size) : 0;
+}
+
 class Claims : public EventListener
 {
   public:
@@ -86,8 +93,7 @@ class Claims : public EventListener
     {
         uint64_t bytes = 0;
         for (const std::string &path : job.input_files) {
-            struct stat table;
-            bytes += stat(path.c_str(), &table) == 0 ? static_cast<uint64_t>(table.st_size) : 0;
+            bytes += file_bytes(path);
         }
         const std::lock_guard<std::mutex> lock(mutex_);
         jobs_[job.job_id] = {bytes, 0,
@@ -119,6 +125,25 @@ class Claims : public EventListener
         }
         database_ = database;
         changes_++;
+    }
+
+    /* RocksDB's file manager learns of these tables only at the next opening. The size is taken
+     * under the lock, because a compaction may be deleting the table already. */
+    void OnExternalFileIngested(DB *, const ExternalFileIngestionInfo &table) override
+    {
+        const std::lock_guard<std::mutex> lock(mutex_);
+        if (const uint64_t bytes = file_bytes(table.internal_file_path); bytes > 0) {
+            ingested_[table.internal_file_path] = bytes;
+            ingested_bytes_ += bytes;
+        }
+    }
+
+    void OnTableFileDeleted(const TableFileDeletionInfo &table) override
+    {
+        const std::lock_guard<std::mutex> lock(mutex_);
+        if (const auto ingested = ingested_.extract(table.file_path)) {
+            ingested_bytes_ -= ingested.mapped();
+        }
     }
 
     uint64_t Changes() const
@@ -155,7 +180,8 @@ class Claims : public EventListener
     {
         const uint64_t table_bytes = tables.GetTotalSize();
         const std::lock_guard<std::mutex> lock(mutex_);
-        upkeep_use use = {table_bytes, 0, asked_bytes_, tables.GetTotalTrashSize(), 0};
+        upkeep_use use = {table_bytes + ingested_bytes_, 0, asked_bytes_,
+                          tables.GetTotalTrashSize(), 0};
         for (const auto &job : jobs_) {
             use.claimed_bytes += job.second.bytes;
             use.written_bytes += job.second.written_bytes;
@@ -178,6 +204,8 @@ class Claims : public EventListener
     std::mutex mutex_;
     std::map<int, Job> jobs_;
     uint64_t asked_bytes_ = 0;
+    std::map<std::string, uint64_t> ingested_; /* bytes by path */
+    uint64_t ingested_bytes_ = 0;
 };
 
 /* RocksDB's limit of all tables ends the database's writing when a flush reaches it. So it is set

@@ -222,6 +222,48 @@ static void a_table_that_cannot_be_written_fails_the_store(void **state)
     assert_int_equal(files_count("*.sst"), 0);
 }
 
+static bool work_note(void *context, uint64_t bytes, uint64_t all_bytes)
+{
+    (void)bytes;
+    *(uint64_t *)context = all_bytes;
+    return false;
+}
+
+/* A compaction announces the same size that the disk's guard goes by. */
+static uint64_t watched_bytes(struct engine *engine)
+{
+    uint64_t bytes = 0;
+    assert_int_equal(
+        engine->table->compact(engine, &(struct engine_compact_watch){&bytes, work_note}),
+        ERR_CANCELLED);
+    return bytes;
+}
+
+static void an_ingested_table_counts_as_stored_until_it_is_deleted(void **state)
+{
+    (void)state;
+    const uint64_t least = (uint64_t)ROWS * CONTENT_BYTES;
+    const uint64_t most = least + least / 4;
+    engine_bytes_per_s = UINT64_C(1024) * MIB;
+    struct engine *engine = opened();
+    assert_int_equal(rows_ingest(engine, ROWS), COLUMBA_OK);
+    assert_in_range(watched_bytes(engine), least, most);
+
+    assert_int_equal(rows_ingest(engine, ROWS), COLUMBA_OK);
+    assert_in_range(watched_bytes(engine), 2 * least, 2 * most);
+    assert_int_equal(engine->table->compact(engine, NULL), COLUMBA_OK);
+    /* A thread of RocksDB's deletes the inputs. */
+    for (unsigned i = 0; i < 3000 && watched_bytes(engine) > most; i++) {
+        usleep(10000);
+    }
+    assert_in_range(watched_bytes(engine), least, most);
+    engine->table->close(engine);
+
+    engine = opened();
+    assert_in_range(watched_bytes(engine), least, most);
+    engine->table->close(engine);
+}
+
 /* One in the last level, and one fewer in level 0 than stop commits. RocksDB does not stall an
  * ingestion, but the write that follows it in the same commit. */
 #define TABLES_UNTIL_STALL 36U
@@ -280,6 +322,7 @@ int main(void)
         TEST(a_key_that_does_not_ascend_begins_another_table, plain),
         BOTH(an_unfinished_table_is_deleted_and_a_linked_one_stays_whole),
         BOTH(a_table_that_cannot_be_written_fails_the_store),
+        BOTH(an_ingested_table_counts_as_stored_until_it_is_deleted),
         TEST(ingestion_waits_while_compaction_is_far_behind, plain),
     };
     return sodium_init() < 0 ? 1 : cmocka_run_group_tests(tests, NULL, NULL);
