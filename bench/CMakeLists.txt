@@ -12,5 +12,4 @@ if(COLUMBA_ROCKSDB)
         SOURCES backlog.c bare.c bench.c channel.c chat.c counter.c fleet.c idle.c ledger.c load.c
                 node_cpu.c push.c reconnect.c report.c rows.c secure.c stalled.c workload.c
         LIBS columba_tool columba_proto columba_trust columba_bench_floor columba_bench_mls m)
-    set_property(TARGET columba-bench PROPERTY HAS_OWN_ROCKSDB ON) # its floor is the node's measure
 endif()

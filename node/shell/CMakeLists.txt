@@ -35,7 +35,6 @@ columba_library(columba_http
     LIBS columba_shell columba_metrics PkgConfig::MICROHTTPD)
 
 columba_program(columbad SOURCES main.c LIBS columba_http columba_popt)
-set_property(TARGET columbad PROPERTY HAS_OWN_ROCKSDB ON)
 # Sanitizers bring their own allocator.
 if(COLUMBA_JEMALLOC AND NOT COLUMBA_SANITIZE)
     find_library(JEMALLOC_ARCHIVE libjemalloc_pic.a)

@@ -21,15 +21,9 @@ if(COLUMBA_ROCKSDB)
         SOURCES rocksdb/compaction/rocksdb_upkeep.cc
             rocksdb/hooks/rocksdb_blocks.cc rocksdb/hooks/rocksdb_files.cc
             rocksdb/hooks/rocksdb_merge.c rocksdb/hooks/rocksdb_prefetch.cc
-            rocksdb/hooks/rocksdb_write_back.cc
+            rocksdb/hooks/rocksdb_memtable.cc rocksdb/hooks/rocksdb_write_back.cc
             rocksdb/hooks/rocksdb_external.cc rocksdb/hooks/rocksdb_waits.c
         LIBS columba_store_files columba_rocksdb)
-    if(uses_internals)
-        target_sources(columba_store_rocksdb PRIVATE rocksdb/hooks/rocksdb_memtable.cc)
-        set_property(SOURCE rocksdb/rocksdb_options.c
-            PROPERTY COMPILE_DEFINITIONS COLUMBA_ROCKSDB_INTERNALS)
-        columba_unit_test(rocksdb_memtable LIBS columba_store_rocksdb)
-    endif()
     # These checks need a library which clang does not give to programs that are linked as C.
     if(CMAKE_CXX_COMPILER_ID MATCHES Clang)
         set_property(SOURCE rocksdb/hooks/rocksdb_files.cc rocksdb/hooks/rocksdb_memtable.cc
@@ -61,6 +55,7 @@ columba_unit_test(engine_memory LIBS columba_store_locked
 columba_unit_test(engine LIBS ${engine_libs} LABELS threads)
 if(COLUMBA_ROCKSDB)
     columba_unit_test(engine_rocksdb LIBS columba_store_rocksdb)
+    columba_unit_test(rocksdb_memtable LIBS columba_store_rocksdb)
     columba_unit_test(rocksdb_waits LIBS columba_store_rocksdb)
     columba_unit_test(write_rate LIBS columba_store_rocksdb -Wl,--wrap=nanosleep)
     columba_unit_test(durable_mark LIBS columba_store_rocksdb)
@@ -68,16 +63,8 @@ if(COLUMBA_ROCKSDB)
     columba_unit_test(engine_log LIBS columba_store_rocksdb)
     columba_unit_test(engine_damage LIBS columba_store_rocksdb)
     columba_unit_test(engine_files LIBS columba_store_rocksdb)
-    if(COLUMBA_TESTS AND NOT COLUMBA_SANITIZE)
-        columba_program(test_rocksdb_handles SOURCES rocksdb/hooks/rocksdb_handles_check.cc
-            LIBS columba_rocksdb)
-        add_test(NAME rocksdb_handles COMMAND test_rocksdb_handles)
-    endif()
     if(COLUMBA_TESTS)
         target_link_options(test_rocksdb_waits PRIVATE -Wl,--wrap=pthread_cond_clockwait)
-        if(uses_internals)
-            target_compile_definitions(test_engine_files PRIVATE COLUMBA_ROCKSDB_INTERNALS)
-        endif()
         target_link_options(test_engine_files PRIVATE
             -Wl,--wrap=open,--wrap=fsync,--wrap=fdatasync,--wrap=pread,--wrap=aligned_alloc)
     endif()

@@ -286,10 +286,8 @@ void rocksdb_setup_init(struct rocksdb_setup *setup, const struct engine_rocksdb
     setup->local = rocksdb_options_create();
     space_set(setup->rows, options, setup->cache);
     space_set(setup->local, options, setup->cache);
-#ifdef COLUMBA_ROCKSDB_INTERNALS /* else RocksDB's skip list (rocksdb.cmake) */
     rocksdb_memtable_use(setup->rows, &setup->lookahead[SPACE_ROWS]);
     rocksdb_memtable_use(setup->local, &setup->lookahead[SPACE_LOCAL]);
-#endif
     levels_set(setup->rows, options->memtable_bytes, options->level0_tables);
     /* It holds queues, whose tombstones slow every scan until they are compacted. */
     levels_set(setup->local, options->memtable_bytes, options->level0_tables / 2);

@@ -1,6 +1,6 @@
 /* For C++: the handles of RocksDB's C interface as it has them (db/c.cc), where it has no call for
- * what is to be done. They are private to RocksDB, so rocksdb.cmake tests them against a release
- * that it does not know (rocksdb_handles_check.cc). */
+ * what is to be done. They are private to RocksDB, so rocksdb.cmake accepts only tested
+ * releases. */
 #ifndef COLUMBA_NODE_STORE_ROCKSDB_HANDLES_H
 #define COLUMBA_NODE_STORE_ROCKSDB_HANDLES_H
 

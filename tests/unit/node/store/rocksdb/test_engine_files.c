@@ -207,11 +207,7 @@ static void rocksdb_works_by_the_configuration_and_by_what_was_decided(void **st
         /* One thread writes, beside the newest row of a prefix; all is read by prefix. */
         {" allow_concurrent_memtable_write=false\n", ONCE},
         {" enable_write_thread_adaptive_yield=false\n", ONCE},
-#ifdef COLUMBA_ROCKSDB_INTERNALS
         {" memtable_factory=columba.memtable\n", IN_EACH_SPACE},
-#else
-        {" memtable_factory=columba.memtable\n", 0},
-#endif
         {" prefix_extractor=rocksdb.FixedPrefix.25\n", IN_EACH_SPACE},
         {" filter_policy=ribbonfilter", IN_EACH_SPACE},
         {" whole_key_filtering=false\n", IN_EACH_SPACE},
