@@ -22,7 +22,8 @@ if(COLUMBA_ROCKSDB)
             rocksdb/hooks/rocksdb_blocks.cc rocksdb/hooks/rocksdb_files.cc
             rocksdb/hooks/rocksdb_merge.c rocksdb/hooks/rocksdb_prefetch.cc
             rocksdb/hooks/rocksdb_memtable.cc rocksdb/hooks/rocksdb_write_back.cc
-            rocksdb/hooks/rocksdb_external.cc rocksdb/hooks/rocksdb_waits.c
+            rocksdb/hooks/rocksdb_external.cc rocksdb/hooks/rocksdb_named.c
+            rocksdb/hooks/rocksdb_waits.c
         LIBS columba_store_files columba_rocksdb)
     # These checks need a library which clang does not give to programs that are linked as C.
     if(CMAKE_CXX_COMPILER_ID MATCHES Clang)

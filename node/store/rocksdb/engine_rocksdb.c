@@ -28,7 +28,6 @@
 #include "node/store/rocksdb/compaction/level0_merge.h"
 #include "node/store/memtable/prefix_tree.h"
 #include "node/store/rocksdb/compaction/rocksdb_compact.h"
-#include "node/store/rocksdb/hooks/rocksdb_external.h"
 #include "node/store/rocksdb/rocksdb_ingest.h"
 #include "node/store/rocksdb/rocksdb_log.h"
 #include "node/store/rocksdb/rocksdb_options.h"
@@ -434,8 +433,8 @@ static uint64_t merge_room_bytes(struct rocksdb_engine *rocksdb)
 
 static void level0_tick(struct rocksdb_engine *rocksdb)
 {
-    if (rocksdb->setup.rate == NULL) {
-        return; /* not watched (rocksdb_upkeep.h) */
+    if (rocksdb->setup.upkeep == NULL) {
+        return;
     }
     /* Other compactions wait for a merge. It would also hide a backlog from RocksDB, which adds
      * threads by the number of tables. */
@@ -707,9 +706,10 @@ static enum columba_error database_open(struct rocksdb_engine *rocksdb, const ch
     rocksdb->reader.database = rocksdb->database;
     rocksdb->reader.families = rocksdb->families;
     rocksdb->level0_merge.options = rocksdb->setup.rows;
+    rocksdb->level0_merge.upkeep = rocksdb->setup.upkeep;
     rocksdb->daily_flush.database = rocksdb->database;
     rocksdb->daily_flush.families = rocksdb->families;
-    rocksdb->daily_flush.compaction = rocksdb->setup.compaction;
+    rocksdb->daily_flush.rewrite = rocksdb->setup.rewrite;
     enum columba_error error = rocksdb_status_take(errptr, said);
     if (error != COLUMBA_OK) {
         rocksdb_open_failure_tell(error, directory, said, out_text);
@@ -800,11 +800,8 @@ enum columba_error engine_rocksdb_open_external(const struct engine_rocksdb_opti
         snprintf(out_text, ENGINE_TEXT_MAX_BYTES, "out of memory");
         return ERR_NO_MEMORY;
     }
-    struct rocksdb_setup *setup = &rocksdb->setup;
-    rocksdb_setup_to_read(setup, options->directory, READING_TO_COPY);
-    setup->env = rocksdb_external_env_create(setup->env, options->directory, tables);
-    rocksdb_external_options_set(setup->rows, setup->env);
-    rocksdb_external_options_set(setup->local, setup->env);
+    rocksdb_setup_to_read(&rocksdb->setup, options->directory, READING_TO_COPY);
+    rocksdb_setup_external(&rocksdb->setup, options->directory, tables);
     atomic_store(&rocksdb->is_failed, true);
     error = database_open(rocksdb, options->directory, is_to_read, out_text);
     if (error != COLUMBA_OK) {

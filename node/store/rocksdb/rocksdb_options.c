@@ -13,7 +13,7 @@
 #include "node/store/rocksdb/hooks/rocksdb_blocks.h"
 #include "node/store/rocksdb/hooks/rocksdb_files.h"
 #include "node/store/rocksdb/hooks/rocksdb_memtable.h"
-#include "node/store/rocksdb/compaction/rocksdb_upkeep.h"
+#include "node/store/rocksdb/hooks/rocksdb_named.h"
 #include "node/store/rocksdb/hooks/rocksdb_waits.h"
 
 /* A page of 50 small rows lies in two or three blocks; larger blocks read more than is asked. */
@@ -76,17 +76,6 @@ _Static_assert(ROCKSDB_PREFIX_BYTES == MEMTABLE_PREFIX_BYTES, "what is read toge
 
 /* The rows space is the family every database has. */
 const char *const rocksdb_family_names[SPACES] = {"default", "local"};
-
-static rocksdb_options_t *named_option_add(rocksdb_options_t *options, const char *option)
-{
-    rocksdb_options_t *added = rocksdb_options_create();
-    char *errptr = NULL;
-    rocksdb_get_options_from_string(options, option, added, &errptr);
-    rocksdb_options_t *unused = errptr == NULL ? options : added;
-    rocksdb_options_destroy(unused);
-    rocksdb_free(errptr);
-    return unused == options ? added : options;
-}
 
 static rocksdb_cache_t *cache_create(uint64_t bytes, uint64_t memtable_bytes)
 {
@@ -188,11 +177,11 @@ static int flush_threads(uint32_t compactors)
 }
 
 static void database_set(rocksdb_options_t *database, const struct engine_rocksdb_options *options,
-                         rocksdb_env_t *env)
+                         const struct rocksdb_files *files)
 {
     rocksdb_options_set_create_if_missing(database, 1);
     rocksdb_options_set_create_missing_column_families(database, 1);
-    rocksdb_options_set_env(database, env);
+    rocksdb_files_use(database, files);
     rocksdb_files_sum_tables(database);
     rocksdb_options_set_max_background_jobs(database, (int)options->background_threads);
     /* The flush has a thread of its own. RocksDB runs one compaction until a backlog builds up. */
@@ -224,23 +213,7 @@ static void database_set(rocksdb_options_t *database, const struct engine_rocksd
     rocksdb_options_set_keep_log_file_num(database, INFO_LOG_FILES);
 }
 
-/* BottommostLevelCompaction::kForce: no table stays, or is only moved. kForceOptimized would skip
- * the tables just written, but it ends the whole compaction at a step that has only such tables. */
-#define EVERY_TABLE_ANEW 2
-
-/* It is how tables come under the newest key. */
-static rocksdb_compactoptions_t *compaction_options_create(
-    const struct engine_rocksdb_options *options)
-{
-    rocksdb_compactoptions_t *compaction = rocksdb_compactoptions_create();
-    if (options->keys != NULL) {
-        rocksdb_compactoptions_set_bottommost_level_compaction(compaction, EVERY_TABLE_ANEW);
-    }
-    return compaction;
-}
-
 struct thread_start {
-    rocksdb_env_t *env;
     uint32_t compactors;
     bool is_nice;
 };
@@ -252,18 +225,20 @@ static void *threads_run(void *context)
     if (start->is_nice) {
         (void)setpriority(PRIO_PROCESS, 0, BACKGROUND_NICENESS);
     }
-    rocksdb_env_set_high_priority_background_threads(start->env, flush_threads(start->compactors));
-    rocksdb_env_set_background_threads(start->env, (int)start->compactors);
+    rocksdb_env_t *env = rocksdb_create_default_env(); /* all stores share its threads */
+    rocksdb_env_set_high_priority_background_threads(env, flush_threads(start->compactors));
+    rocksdb_env_set_background_threads(env, (int)start->compactors);
+    rocksdb_env_destroy(env);
     return NULL;
 }
 
 /* Through a thread that ends, because without privileges no thread can become less nice again.
  * Where nothing limits them nobody waits for anything else. */
-static void threads_start(rocksdb_env_t *env, const struct engine_rocksdb_options *options)
+static void threads_start(const struct engine_rocksdb_options *options)
 {
     uint32_t compactors = options->background_threads;
-    struct thread_start start = {
-        .env = env, .compactors = compactors, .is_nice = options->background_bytes_per_s > 0};
+    struct thread_start start = {.compactors = compactors,
+                                 .is_nice = options->background_bytes_per_s > 0};
     pthread_t thread;
     if (pthread_create(&thread, NULL, threads_run, &start) == 0) {
         pthread_join(thread, NULL);
@@ -279,9 +254,10 @@ void rocksdb_setup_init(struct rocksdb_setup *setup, const struct engine_rocksdb
     rocksdb_waits_use();
     setup->cache = cache_create(options->block_cache_bytes, options->memtable_bytes);
     setup->keys = options->keys;
-    setup->env = rocksdb_files_env_create(options->keys, FILES_CACHED);
-    setup->compaction = compaction_options_create(options);
-    threads_start(setup->env, options);
+    setup->files = rocksdb_files_create(options->keys, FILES_CACHED);
+    /* It is how tables come under the newest key. */
+    setup->rewrite = options->keys != NULL ? REWRITE_EVERY_TABLE : REWRITE_AS_NEEDED;
+    threads_start(options);
     setup->rows = rocksdb_options_create();
     setup->local = rocksdb_options_create();
     space_set(setup->rows, options, setup->cache);
@@ -294,24 +270,24 @@ void rocksdb_setup_init(struct rocksdb_setup *setup, const struct engine_rocksdb
     rocksdb_options_set_merge_operator(setup->rows, rocksdb_merge_create(&setup->forget_ms));
     setup->filter = rocksdb_filter_create(&setup->forget_ms);
     rocksdb_options_set_compaction_filter(setup->rows, setup->filter);
-    database_set(setup->rows, options, setup->env);
+    database_set(setup->rows, options, setup->files);
     /* Without it a flush takes a whole CPU for as long as it lasts, and the three nodes of a
      * cluster on one machine (or three engines on one disk) starve what users wait for. */
     if (options->background_bytes_per_s > 0) {
-        setup->rate = rocksdb_upkeep_limit(setup->rows, options->background_bytes_per_s);
-        rocksdb_upkeep_watch(setup->rows, options->background_bytes_per_s);
+        setup->upkeep = rocksdb_upkeep_watch(setup->rows, options->background_bytes_per_s);
+        setup->rate = rocksdb_upkeep_rate(setup->upkeep);
     }
     if (options->background_bytes_per_s > 0 && options->keys != NULL) {
-        setup->rows = named_option_add(setup->rows, UNCHECKED_SIZES_OPTION);
+        rocksdb_named_set(setup->rows, UNCHECKED_SIZES_OPTION);
     }
-    setup->rows = named_option_add(setup->rows, LOGS_KNOWN_OPTION);
-    setup->rows = named_option_add(setup->rows, NO_PREALLOCATION_OPTION);
-    setup->rows = named_option_add(setup->rows, BOUNDED_STEPS_OPTION);
-    setup->local = named_option_add(setup->local, BOUNDED_STEPS_OPTION);
-    setup->rows = named_option_add(setup->rows, MONTHLY_DESCENT_OPTION);
-    setup->local = named_option_add(setup->local, MONTHLY_DESCENT_OPTION);
-    setup->rows = named_option_add(setup->rows, MONTHLY_REWRITE_OPTION);
-    setup->rows = named_option_add(setup->rows, rocksdb_blocks_option());
+    rocksdb_named_set(setup->rows, LOGS_KNOWN_OPTION);
+    rocksdb_named_set(setup->rows, NO_PREALLOCATION_OPTION);
+    rocksdb_named_set(setup->rows, BOUNDED_STEPS_OPTION);
+    rocksdb_named_set(setup->local, BOUNDED_STEPS_OPTION);
+    rocksdb_named_set(setup->rows, MONTHLY_DESCENT_OPTION);
+    rocksdb_named_set(setup->local, MONTHLY_DESCENT_OPTION);
+    rocksdb_named_set(setup->rows, MONTHLY_REWRITE_OPTION);
+    rocksdb_named_set(setup->rows, rocksdb_blocks_option());
 }
 
 /* Some file systems refuse it. */
@@ -327,6 +303,13 @@ static bool direct_reads_work(const char *directory)
     return fd >= 0;
 }
 
+static void files_replace(struct rocksdb_setup *setup, struct rocksdb_files *files)
+{
+    rocksdb_files_use(setup->rows, files);
+    rocksdb_files_destroy(setup->files);
+    setup->files = files;
+}
+
 void rocksdb_setup_to_read(struct rocksdb_setup *setup, const char *directory,
                            enum engine_reading reading)
 {
@@ -338,9 +321,7 @@ void rocksdb_setup_to_read(struct rocksdb_setup *setup, const char *directory,
     /* Else each of 64 shards keeps a table open, however few may be. */
     rocksdb_options_set_table_cache_numshardbits(setup->rows, 0);
     if (reading == READING_TO_SALVAGE) {
-        rocksdb_env_destroy(setup->env);
-        setup->env = rocksdb_files_env_create(setup->keys, FILES_EXPECT_ROT);
-        rocksdb_options_set_env(setup->rows, setup->env);
+        files_replace(setup, rocksdb_files_create(setup->keys, FILES_EXPECT_ROT));
         /* Else a single table without an index keeps the whole database from opening. */
         rocksdb_options_set_paranoid_checks(setup->rows, 0);
         rocksdb_options_set_wal_recovery_mode(setup->rows,
@@ -348,12 +329,23 @@ void rocksdb_setup_to_read(struct rocksdb_setup *setup, const char *directory,
     }
 }
 
+void rocksdb_setup_external(struct rocksdb_setup *setup, const char *directory,
+                            struct external_tables *tables)
+{
+    files_replace(setup, rocksdb_files_create_external(setup->files, directory, tables));
+    /* Nothing may read a table that no scan needs. */
+    rocksdb_options_set_disable_auto_compactions(setup->rows, 1);
+    rocksdb_options_set_disable_auto_compactions(setup->local, 1);
+    rocksdb_options_set_skip_checking_sst_file_sizes_on_db_open(setup->rows, 1);
+    rocksdb_options_set_skip_stats_update_on_db_open(setup->rows, 1);
+    rocksdb_options_set_max_file_opening_threads(setup->rows, 1);
+}
+
 void rocksdb_setup_clear(struct rocksdb_setup *setup)
 {
     rocksdb_options_destroy(setup->rows);
     rocksdb_options_destroy(setup->local);
     rocksdb_compactionfilter_destroy(setup->filter);
-    rocksdb_compactoptions_destroy(setup->compaction);
     rocksdb_cache_destroy(setup->cache);
-    rocksdb_env_destroy(setup->env);
+    rocksdb_files_destroy(setup->files);
 }

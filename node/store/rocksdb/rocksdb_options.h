@@ -5,7 +5,9 @@
 #include <rocksdb/c.h>
 
 #include "node/store/engine/engine.h"
+#include "node/store/files/external_tables.h"
 #include "node/store/memtable/memtable.h"
+#include "node/store/rocksdb/compaction/rocksdb_upkeep.h"
 #include "node/store/rocksdb/hooks/rocksdb_merge.h"
 
 /* Bytes of a key that name what is read together: in the rows space token, partition and table; in
@@ -28,11 +30,12 @@ struct rocksdb_setup {
     rocksdb_options_t *rows;                     /* also the options of the database itself */
     rocksdb_options_t *local;
     rocksdb_cache_t *cache;
-    rocksdb_env_t *env;
-    struct write_rate *rate;      /* NULL: no limit */
-    const struct data_keys *keys; /* NULL: none */
+    struct rocksdb_files *files;
+    struct rocksdb_upkeep *upkeep; /* NULL: not watched */
+    struct write_rate *rate;       /* NULL: no limit */
+    const struct data_keys *keys;  /* NULL: none */
     rocksdb_compactionfilter_t *filter;
-    rocksdb_compactoptions_t *compaction; /* that an operator asks for */
+    enum upkeep_rewrite rewrite; /* in a compaction that an operator asks for */
     rocksdb_forget_ms forget_ms;
 };
 
@@ -40,6 +43,9 @@ void rocksdb_setup_init(struct rocksdb_setup *setup, const struct engine_rocksdb
 /* Of a store that is only looked at. */
 void rocksdb_setup_to_read(struct rocksdb_setup *setup, const char *directory,
                            enum engine_reading reading);
+/* Of a store whose tables are elsewhere. `tables` outlives the setup. */
+void rocksdb_setup_external(struct rocksdb_setup *setup, const char *directory,
+                            struct external_tables *tables);
 /* After the database is closed. */
 void rocksdb_setup_clear(struct rocksdb_setup *setup);
 

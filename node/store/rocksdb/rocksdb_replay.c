@@ -59,15 +59,16 @@ enum columba_error rocksdb_replay_check(rocksdb_t *database, const char *directo
 }
 
 /* RocksDB itself refuses where a table is newer than the place at which the logs break off. */
-static enum columba_error replay_to_break(const struct rocksdb_setup *setup, rocksdb_env_t *env,
-                                          const char *directory, uint64_t synced, char *out_text)
+static enum columba_error replay_to_break(const struct rocksdb_setup *setup,
+                                          const struct rocksdb_files *files, const char *directory,
+                                          uint64_t synced, char *out_text)
 {
     const rocksdb_options_t *const spaces[SPACES] = {setup->rows, setup->local};
     rocksdb_column_family_handle_t *families[SPACES];
     char said[ENGINE_TEXT_MAX_BYTES];
     char *errptr = NULL;
     rocksdb_options_t *options = rocksdb_options_create_copy(setup->rows);
-    rocksdb_options_set_env(options, env);
+    rocksdb_files_use(options, files);
     rocksdb_options_set_wal_recovery_mode(options, rocksdb_point_in_time_recovery);
     rocksdb_t *database = rocksdb_open_for_read_only_column_families(
         options, directory, SPACES, rocksdb_family_names, spaces, families, 0, &errptr);
@@ -92,8 +93,8 @@ enum columba_error rocksdb_replay_try(const struct rocksdb_setup *setup, const c
     if (synced == 0 || store_files_each_live(directory, log_is_framed, &keys)) {
         return COLUMBA_OK;
     }
-    rocksdb_env_t *env = rocksdb_files_env_create(keys, FILES_EXPECT_ROT);
-    enum columba_error error = replay_to_break(setup, env, directory, synced, out_text);
-    rocksdb_env_destroy(env);
+    struct rocksdb_files *files = rocksdb_files_create(keys, FILES_EXPECT_ROT);
+    enum columba_error error = replay_to_break(setup, files, directory, synced, out_text);
+    rocksdb_files_destroy(files);
     return error;
 }

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "node/store/rocksdb/compaction/rocksdb_upkeep.h"
 #include "node/store/rocksdb/rocksdb_options.h"
 
 #define INTERVAL_MS (UINT64_C(24) * 3600 * 1000)
@@ -54,7 +53,7 @@ static void level0_descend(struct daily_flush *flush, rocksdb_column_family_hand
 {
     char *errptr = NULL;
     if (has_only_level0(flush->database, family)) {
-        rocksdb_upkeep_compact(flush->database, family, flush->compaction, NULL, goes_on, flush,
+        rocksdb_upkeep_compact(flush->database, family, flush->rewrite, NULL, goes_on, flush,
                                &errptr);
     }
     rocksdb_free(errptr); /* the next day tries again */

@@ -17,10 +17,12 @@
 #include <stdatomic.h>
 #include <stdbool.h>
 
+#include "node/store/rocksdb/compaction/rocksdb_upkeep.h"
+
 struct daily_flush {
     rocksdb_t *database;
     rocksdb_column_family_handle_t *const *families; /* one for each space */
-    const rocksdb_compactoptions_t *compaction;
+    enum upkeep_rewrite rewrite;
     uint64_t last_ms; /* 0: the time is not known yet */
     pthread_t thread;
     bool has_thread;

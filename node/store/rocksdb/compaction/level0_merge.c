@@ -41,12 +41,12 @@ static void *merge_run(void *context)
     struct upkeep_table tables[RUN_TABLES_MAX];
     COLUMBA_ASSERT(atomic_load(&merge->is_running));
     (void)setpriority(PRIO_PROCESS, 0, BACKGROUND_NICENESS);
-    const size_t count = rocksdb_upkeep_level0(merge->options, tables, RUN_TABLES_MAX);
+    const size_t count = rocksdb_upkeep_level0(merge->upkeep, tables, RUN_TABLES_MAX);
     const struct level0_run run = level0_run_pick(tables, count, run_bytes_max(merge));
     merge->needed_bytes = run.count > 0 ? run.bytes : UINT64_MAX;
     if (merge->needed_bytes <= MIN(merge->credit_bytes, merge->room_bytes)) {
         merge->credit_bytes -= run.bytes;
-        rocksdb_upkeep_merge(merge->options, tables, run.count);
+        rocksdb_upkeep_merge(merge->upkeep, tables, run.count);
     }
     atomic_store(&merge->is_running, false);
     return NULL;
@@ -63,7 +63,7 @@ void level0_merge_tick(struct level0_merge *merge, uint64_t seeks, uint64_t room
     merge->seeks = seeks;
     merge->credit_bytes = MIN(merge->credit_bytes + earned_bytes, run_bytes_max(merge));
     merge->room_bytes = room_bytes;
-    const uint64_t changes = rocksdb_upkeep_changes(merge->options);
+    const uint64_t changes = rocksdb_upkeep_changes(merge->upkeep);
     if (changes != merge->changes) {
         merge->changes = changes;
         merge->needed_bytes = 1; /* only the thread can tell */

@@ -19,6 +19,7 @@
 
 struct level0_merge {
     rocksdb_options_t *options; /* of the rows */
+    struct rocksdb_upkeep *upkeep;
     /* The merging thread's while it runs. */
     uint64_t credit_bytes;
     uint64_t room_bytes;

@@ -1,5 +1,7 @@
 #include "node/store/rocksdb/compaction/rocksdb_compact.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <time.h>
 
 #include "node/store/rocksdb/rocksdb_status.h"
@@ -26,7 +28,7 @@ static bool goes_on(void *context)
 {
     struct compacting *compacting = context;
     const struct engine_compact_watch *watch = compacting->watch;
-    const struct upkeep_use use = rocksdb_upkeep_use(compacting->setup->rows);
+    const struct upkeep_use use = rocksdb_upkeep_use(compacting->setup->upkeep);
     const uint64_t bytes = use.asked_bytes - compacting->before_bytes;
     if (compacting->all_bytes < bytes + use.claimed_bytes) {
         compacting->all_bytes = bytes + use.claimed_bytes;
@@ -41,18 +43,28 @@ static void room_await(struct compacting *compacting)
 {
     for (unsigned i = 0, quiet = 0;
          i < TRASH_POLLS_MAX && quiet < QUIET_POLLS && goes_on(compacting); i++) {
-        const struct upkeep_use use = rocksdb_upkeep_use(compacting->setup->rows);
+        const struct upkeep_use use = rocksdb_upkeep_use(compacting->setup->upkeep);
         quiet = use.claimed_bytes + use.trash_bytes == 0 ? quiet + 1 : 0;
         nanosleep(&(struct timespec){.tv_nsec = TRASH_POLL_NS}, NULL);
     }
+}
+
+static void step_set(rocksdb_t *database, rocksdb_column_family_handle_t *family, uint64_t bytes)
+{
+    char value[sizeof "18446744073709551615"];
+    char *errptr = NULL;
+    (void)snprintf(value, sizeof value, "%" PRIu64, bytes);
+    rocksdb_set_options_cf(database, family, 1, (const char *[]){"max_compaction_bytes"},
+                           (const char *[]){value}, &errptr);
+    rocksdb_free(errptr); /* it takes effect even if the options file cannot be written */
 }
 
 static enum columba_error family_try(struct compacting *compacting, rocksdb_t *database,
                                      rocksdb_column_family_handle_t *family)
 {
     char *errptr = NULL;
-    rocksdb_upkeep_compact(database, family, compacting->setup->compaction, compacting->range,
-                           goes_on, compacting, &errptr);
+    rocksdb_upkeep_compact(database, family, compacting->setup->rewrite, compacting->range, goes_on,
+                           compacting, &errptr);
     return rocksdb_status_take(errptr, NULL);
 }
 
@@ -65,11 +77,11 @@ static enum columba_error family_compact(struct compacting *compacting, rocksdb_
     }
     const uint64_t step_bytes = rocksdb_options_get_max_compaction_bytes(compacting->setup->rows);
     for (unsigned retry = 1; retry <= RETRIES_MAX && error == ERR_DISK_FULL; retry++) {
-        rocksdb_upkeep_step_set(database, family, step_bytes >> retry);
+        step_set(database, family, step_bytes >> retry);
         room_await(compacting);
         error = family_try(compacting, database, family);
     }
-    rocksdb_upkeep_step_set(database, family, step_bytes);
+    step_set(database, family, step_bytes);
     return error;
 }
 
@@ -78,7 +90,7 @@ enum columba_error rocksdb_compact(rocksdb_t *database, const struct rocksdb_set
                                    const struct engine_range *range,
                                    const struct engine_compact_watch *watch)
 {
-    const struct upkeep_use use = rocksdb_upkeep_use(setup->rows);
+    const struct upkeep_use use = rocksdb_upkeep_use(setup->upkeep);
     struct compacting compacting = {.setup = setup,
                                     .watch = watch,
                                     .before_bytes = use.asked_bytes,
@@ -100,7 +112,7 @@ enum columba_error rocksdb_compact(rocksdb_t *database, const struct rocksdb_set
     }
     if (watch != NULL) {
         const uint64_t bytes =
-            rocksdb_upkeep_use(setup->rows).asked_bytes - compacting.before_bytes;
+            rocksdb_upkeep_use(setup->upkeep).asked_bytes - compacting.before_bytes;
         (void)watch->written(watch->context, bytes, bytes);
     }
     return COLUMBA_OK;

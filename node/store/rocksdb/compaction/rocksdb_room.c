@@ -37,8 +37,8 @@ void rocksdb_room_init(struct rocksdb_room *room, const struct rocksdb_setup *se
         .setup = setup,
         .disk = disk_space_of(directory, options->disk_reserve_bytes, options->memtable_bytes),
         .unflushed_max_bytes = UNFLUSHED_MEMTABLES_MAX * options->memtable_bytes};
-    rocksdb_upkeep_allow(setup->rows, spare_bytes(room, disk_space_room(&room->disk, false),
-                                                  (int64_t)room->unflushed_max_bytes));
+    rocksdb_upkeep_allow(setup->upkeep, spare_bytes(room, disk_space_room(&room->disk, false),
+                                                    (int64_t)room->unflushed_max_bytes));
 }
 
 /* RocksDB counts a refusal as an error. Those of a compaction that was asked for hold nothing up.
@@ -87,7 +87,7 @@ static enum disk_reserve reserve_of(int64_t spare, int64_t slack_bytes, int64_t 
  */
 bool rocksdb_room_is_short(struct rocksdb_room *room, uint64_t coming_bytes, bool was_short)
 {
-    const struct upkeep_use use = rocksdb_upkeep_use(room->setup->rows);
+    const struct upkeep_use use = rocksdb_upkeep_use(room->setup->upkeep);
     const int64_t room_bytes = disk_space_room(&room->disk, was_short);
     const uint64_t step = use.table_bytes == 0 ? 0 : step_bytes_get(room, use.table_bytes);
     /* What running compactions have written is free again when they end. */
@@ -100,7 +100,7 @@ bool rocksdb_room_is_short(struct rocksdb_room *room, uint64_t coming_bytes, boo
         unflushed = (int64_t)room->property(room->context, "rocksdb.cur-size-all-mem-tables");
     }
     const int64_t spare = spare_bytes(room, room_bytes, unflushed);
-    rocksdb_upkeep_allow(room->setup->rows, spare);
+    rocksdb_upkeep_allow(room->setup->upkeep, spare);
     room->reserve = reserve_of(spare, spare - (int64_t)(coming_bytes + compacting), margin);
     room->writable_bytes = (uint64_t)MAX(room_bytes - needed, 0);
     return (spare < (int64_t)use.table_bytes && compaction_waits(room)) ||

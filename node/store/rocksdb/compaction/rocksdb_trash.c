@@ -37,7 +37,7 @@ static enum columba_error file_await(const struct waiting *waiting, const char *
         if (!waiting->goes_on(waiting->context)) {
             return ERR_CANCELLED;
         }
-        const uint64_t bytes = rocksdb_upkeep_use(waiting->setup->rows).trash_bytes;
+        const uint64_t bytes = rocksdb_upkeep_use(waiting->setup->upkeep).trash_bytes;
         if (bytes < before_bytes) {
             idle_polls = 0;
         }

@@ -13,6 +13,7 @@
 #include <mutex>
 
 #include "node/store/rocksdb/hooks/rocksdb_handles.h"
+#include "node/store/rocksdb/hooks/rocksdb_named.h"
 
 extern "C" {
 #include "node/store/rocksdb/compaction/rocksdb_upkeep.h"
@@ -86,9 +87,50 @@ uint64_t file_bytes(const std::string &path)
     return stat(path.c_str(), &file) == 0 ? static_cast<uint64_t>(file.st_size) : 0;
 }
 
-class Claims : public EventListener
+/* RocksDB's limit of all tables ends the database's writing when a flush reaches it. So it is set
+ * this much too high, and compactions alone have to leave as much unused. */
+const int64_t FAR_BYTES = INT64_C(1) << 60;
+
+/* Freeing a large file at once blocks the disk, and so every commit, for a fifth of a second on a
+ * file system that discards. Obsolete files are therefore renamed to *.trash and cut down in steps.
+ */
+const int64_t TRASH_BYTES_PER_S = INT64_C(256) << 20;
+const uint64_t TRASH_STEP_BYTES = UINT64_C(2) << 20;
+/* Once trash takes this share of the spare room, files are deleted at once. */
+const double TRASH_SPARE_SHARE = 0.25;
+
+constexpr std::chrono::milliseconds ASK_INTERVAL(100);
+
+/* CompactRange stops at the deepest level that had a key of the range when it began, and an
+ * automatic compaction may move an old version below that meanwhile. So the range gets a key of the
+ * last level. */
+void range_widen(DB &database, ColumnFamilyHandle *family, std::string &begin, std::string &end)
 {
-  public:
+    ColumnFamilyMetaData space;
+    database.GetColumnFamilyMetaData(family, &space);
+    const std::vector<SstFileMetaData> &tables = space.levels.back().files;
+    for (const SstFileMetaData &table : tables) {
+        if (table.largestkey >= begin) {
+            end = std::max(end, table.smallestkey >= begin ? table.smallestkey : table.largestkey);
+            return;
+        }
+    }
+    if (!tables.empty()) {
+        begin = tables.back().largestkey;
+    }
+}
+
+} // namespace
+
+struct rocksdb_upkeep final : EventListener {
+    const std::shared_ptr<Limiter> limiter;
+    const std::shared_ptr<SstFileManager> tables;
+
+    rocksdb_upkeep(uint64_t bytes_per_s, SstFileManager *manager)
+        : limiter(std::make_shared<Limiter>(bytes_per_s)), tables(manager)
+    {
+    }
+
     void OnCompactionBegin(DB *, const CompactionJobInfo &job) override
     {
         uint64_t bytes = 0;
@@ -176,12 +218,12 @@ class Claims : public EventListener
         changes_++;
     }
 
-    upkeep_use Use(SstFileManager &tables)
+    upkeep_use Use()
     {
-        const uint64_t table_bytes = tables.GetTotalSize();
+        const uint64_t table_bytes = tables->GetTotalSize();
         const std::lock_guard<std::mutex> lock(mutex_);
         upkeep_use use = {table_bytes + ingested_bytes_, 0, asked_bytes_,
-                          tables.GetTotalTrashSize(), 0};
+                          tables->GetTotalTrashSize(), 0};
         for (const auto &job : jobs_) {
             use.claimed_bytes += job.second.bytes;
             use.written_bytes += job.second.written_bytes;
@@ -208,67 +250,30 @@ class Claims : public EventListener
     uint64_t ingested_bytes_ = 0;
 };
 
-/* RocksDB's limit of all tables ends the database's writing when a flush reaches it. So it is set
- * this much too high, and compactions alone have to leave as much unused. */
-const int64_t FAR_BYTES = INT64_C(1) << 60;
-
-/* Freeing a large file at once blocks the disk, and so every commit, for a fifth of a second on a
- * file system that discards. Obsolete files are therefore renamed to *.trash and cut down in steps.
- */
-const int64_t TRASH_BYTES_PER_S = INT64_C(256) << 20;
-const uint64_t TRASH_STEP_BYTES = UINT64_C(2) << 20;
-/* Once trash takes this share of the spare room, files are deleted at once. */
-const double TRASH_SPARE_SHARE = 0.25;
-
-constexpr std::chrono::milliseconds ASK_INTERVAL(100);
-
-Claims &claims_of(const rocksdb_options_t *options)
-{
-    return static_cast<Claims &>(*options->rep.listeners[0]);
-}
-
-/* CompactRange stops at the deepest level that had a key of the range when it began, and an
- * automatic compaction may move an old version below that meanwhile. So the range gets a key of the
- * last level. */
-void range_widen(DB &database, ColumnFamilyHandle *family, std::string &begin, std::string &end)
-{
-    ColumnFamilyMetaData space;
-    database.GetColumnFamilyMetaData(family, &space);
-    const std::vector<SstFileMetaData> &tables = space.levels.back().files;
-    for (const SstFileMetaData &table : tables) {
-        if (table.largestkey >= begin) {
-            end = std::max(end, table.smallestkey >= begin ? table.smallestkey : table.largestkey);
-            return;
-        }
-    }
-    if (!tables.empty()) {
-        begin = tables.back().largestkey;
-    }
-}
-
-} // namespace
-
-write_rate *rocksdb_upkeep_limit(rocksdb_options_t *options, uint64_t bytes_per_s)
-{
-    const auto limiter = std::make_shared<Limiter>(bytes_per_s);
-    options->rep.rate_limiter = limiter;
-    return limiter->Rate();
-}
-
-void rocksdb_upkeep_watch(rocksdb_options_t *options, uint64_t bytes_per_s)
+rocksdb_upkeep *rocksdb_upkeep_watch(rocksdb_options_t *options, uint64_t bytes_per_s)
 {
     /* Logs become obsolete too, and are larger than their tables. */
     const int64_t trash_rate = std::max(TRASH_BYTES_PER_S, 4 * static_cast<int64_t>(bytes_per_s));
-    options->rep.sst_file_manager.reset(NewSstFileManager(options->rep.env, nullptr, "", trash_rate,
+    DBOptions &database = options->rep;
+    auto *upkeep =
+        new rocksdb_upkeep(bytes_per_s, NewSstFileManager(database.env, nullptr, "", trash_rate,
                                                           true, nullptr, 0, TRASH_STEP_BYTES));
-    options->rep.sst_file_manager->SetCompactionBufferSize(FAR_BYTES);
-    options->rep.listeners = {std::make_shared<Claims>()};
+    upkeep->tables->SetCompactionBufferSize(FAR_BYTES);
+    database.rate_limiter = upkeep->limiter;
+    database.sst_file_manager = upkeep->tables;
+    rocksdb_named_hook_set<EventListener>(options, "listeners", upkeep);
+    return upkeep;
 }
 
-void rocksdb_upkeep_allow(const rocksdb_options_t *options, int64_t bytes)
+write_rate *rocksdb_upkeep_rate(rocksdb_upkeep *upkeep)
 {
-    SstFileManager *tables = options->rep.sst_file_manager.get();
-    if (tables != nullptr) {
+    return upkeep->limiter->Rate();
+}
+
+void rocksdb_upkeep_allow(rocksdb_upkeep *upkeep, int64_t bytes)
+{
+    if (upkeep != nullptr) {
+        SstFileManager *tables = upkeep->tables.get();
         const uint64_t limit = static_cast<uint64_t>(FAR_BYTES + std::min(bytes, FAR_BYTES));
         tables->SetMaxAllowedSpaceUsage(limit + tables->GetTotalSize());
         tables->SetMaxTrashDBRatio(TRASH_SPARE_SHARE *
@@ -277,26 +282,21 @@ void rocksdb_upkeep_allow(const rocksdb_options_t *options, int64_t bytes)
     }
 }
 
-upkeep_use rocksdb_upkeep_use(const rocksdb_options_t *options)
+upkeep_use rocksdb_upkeep_use(rocksdb_upkeep *upkeep)
 {
-    SstFileManager *tables = options->rep.sst_file_manager.get();
-    if (tables == nullptr) {
-        return {0, 0, 0, 0, 0};
-    }
-    return claims_of(options).Use(*tables);
+    return upkeep == nullptr ? upkeep_use{} : upkeep->Use();
 }
 
-uint64_t rocksdb_upkeep_changes(const rocksdb_options_t *options)
+uint64_t rocksdb_upkeep_changes(rocksdb_upkeep *upkeep)
 {
-    return claims_of(options).Changes();
+    return upkeep->Changes();
 }
 
-size_t rocksdb_upkeep_level0(const rocksdb_options_t *options, upkeep_table *out_tables,
-                             size_t count_max)
+size_t rocksdb_upkeep_level0(rocksdb_upkeep *upkeep, upkeep_table *out_tables, size_t count_max)
 {
     ColumnFamilyMetaData rows;
-    const SequenceNumber flushed = claims_of(options).Flushed();
-    claims_of(options).Database()->GetColumnFamilyMetaData(&rows);
+    const SequenceNumber flushed = upkeep->Flushed();
+    upkeep->Database()->GetColumnFamilyMetaData(&rows);
     size_t count = 0;
     for (const SstFileMetaData &table : rows.levels[0].files) {
         if (table.being_compacted || table.largest_seqno > flushed || count == count_max) {
@@ -307,8 +307,7 @@ size_t rocksdb_upkeep_level0(const rocksdb_options_t *options, upkeep_table *out
     return count;
 }
 
-void rocksdb_upkeep_merge(const rocksdb_options_t *options, const upkeep_table *tables,
-                          size_t count)
+void rocksdb_upkeep_merge(rocksdb_upkeep *upkeep, const upkeep_table *tables, size_t count)
 {
     std::vector<std::string> names;
     uint64_t bytes = 0;
@@ -316,39 +315,38 @@ void rocksdb_upkeep_merge(const rocksdb_options_t *options, const upkeep_table *
         names.push_back(std::to_string(tables[i].number) + ".sst");
         bytes += tables[i].bytes;
     }
-    claims_of(options).Merge(names, bytes);
-}
-
-void rocksdb_upkeep_step_set(rocksdb_t *database, rocksdb_column_family_handle_t *family,
-                             uint64_t bytes)
-{
-    /* It takes effect even if the options file cannot be written. */
-    database->rep->SetOptions(family->rep, {{"max_compaction_bytes", std::to_string(bytes)}})
-        .PermitUncheckedError();
+    upkeep->Merge(names, bytes);
 }
 
 void rocksdb_upkeep_compact(rocksdb_t *database, rocksdb_column_family_handle_t *family,
-                            const rocksdb_compactoptions_t *options, const upkeep_range *range,
+                            upkeep_rewrite rewrite, const upkeep_range *range,
                             bool (*goes_on)(void *context), void *context, char **errptr)
 {
     std::atomic<bool> is_stopped(!goes_on(context));
-    CompactRangeOptions stoppable = options->rep;
+    DB &store = *database->rep;
+    ColumnFamilyHandle *space = family->rep;
+    CompactRangeOptions stoppable;
     stoppable.canceled = &is_stopped;
+    if (rewrite == REWRITE_EVERY_TABLE) {
+        /* kForceOptimized would skip the tables just written, but it ends the whole compaction at a
+         * step that has only such tables. */
+        stoppable.bottommost_level_compaction = BottommostLevelCompaction::kForce;
+    }
     std::string begin, end;
     if (range != nullptr) {
         stoppable.bottommost_level_compaction = BottommostLevelCompaction::kSkip;
         begin.assign(range->begin, range->begin_size);
         end.assign(range->end, range->end_size);
         if (range->reaches_last_level) {
-            range_widen(*database->rep, family->rep, begin, end);
+            range_widen(store, space, begin, end);
         }
     }
     const Slice bounds[] = {begin, end};
     const Slice *first = range == nullptr ? nullptr : &bounds[0];
     const Slice *last = range == nullptr ? nullptr : &bounds[1];
     /* The call waits to its end, so it has a thread; where none can be had it is made in get(). */
-    std::future<Status> call = std::async(
-        [&] { return database->rep->CompactRange(stoppable, family->rep, first, last); });
+    std::future<Status> call =
+        std::async([&] { return store.CompactRange(stoppable, space, first, last); });
     while (call.wait_for(ASK_INTERVAL) == std::future_status::timeout) {
         is_stopped = !goes_on(context) || is_stopped;
     }

@@ -1,13 +1,7 @@
-#include <rocksdb/file_system.h>
+#include "node/store/rocksdb/hooks/rocksdb_external.h"
 
 #include <algorithm>
 #include <optional>
-
-#include "node/store/rocksdb/hooks/rocksdb_handles.h"
-
-extern "C" {
-#include "node/store/rocksdb/hooks/rocksdb_external.h"
-}
 
 namespace
 {
@@ -116,19 +110,8 @@ class Files final : public FileSystemWrapper
 
 } // namespace
 
-rocksdb_env_t *rocksdb_external_env_create(rocksdb_env_t *env, const char *directory,
-                                           struct external_tables *tables)
+std::shared_ptr<FileSystem> rocksdb_external_files(const std::shared_ptr<FileSystem> &local,
+                                                   const char *directory, external_tables *tables)
 {
-    const auto files = std::make_shared<Files>(env->rep->GetFileSystem(), directory, tables);
-    rocksdb_env_destroy(env);
-    return rocksdb_env_wrap(NewCompositeEnv(files));
-}
-
-void rocksdb_external_options_set(rocksdb_options_t *options, rocksdb_env_t *env)
-{
-    rocksdb_options_set_env(options, env);
-    rocksdb_options_set_disable_auto_compactions(options, 1);
-    rocksdb_options_set_skip_checking_sst_file_sizes_on_db_open(options, 1);
-    rocksdb_options_set_skip_stats_update_on_db_open(options, 1);
-    rocksdb_options_set_max_file_opening_threads(options, 1);
+    return std::make_shared<Files>(local, directory, tables);
 }

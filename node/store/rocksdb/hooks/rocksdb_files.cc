@@ -8,7 +8,9 @@
 #include <memory>
 #include <string>
 
+#include "node/store/rocksdb/hooks/rocksdb_external.h"
 #include "node/store/rocksdb/hooks/rocksdb_handles.h"
+#include "node/store/rocksdb/hooks/rocksdb_named.h"
 #include "node/store/rocksdb/hooks/rocksdb_prefetch.h"
 #include "node/store/rocksdb/hooks/rocksdb_write_back.h"
 
@@ -408,18 +410,39 @@ class Sums : public FileChecksumGenFactory
 
 } // namespace
 
-rocksdb_env_t *rocksdb_files_env_create(const struct data_keys *keys, enum files_reading reading)
+struct rocksdb_files {
+    unique_ptr<Env> env;
+};
+
+rocksdb_files *rocksdb_files_create(const struct data_keys *keys, enum files_reading reading)
 {
     /* From version 8 on, RocksDB would read a corrupt record of a kept log again forever. */
     const bool decodes = keys != nullptr || reading == FILES_EXPECT_ROT || ROCKSDB_MAJOR > 7;
     const auto plain = rocksdb_write_back_files(rocksdb_prefetch_files());
-    return rocksdb_env_wrap(
-        NewCompositeEnv(decodes ? std::make_shared<Files>(plain, keys) : plain));
+    return new rocksdb_files{
+        NewCompositeEnv(decodes ? std::make_shared<Files>(plain, keys) : plain)};
+}
+
+rocksdb_files *rocksdb_files_create_external(const rocksdb_files *local, const char *directory,
+                                             external_tables *tables)
+{
+    return new rocksdb_files{
+        NewCompositeEnv(rocksdb_external_files(local->env->GetFileSystem(), directory, tables))};
+}
+
+void rocksdb_files_destroy(rocksdb_files *files)
+{
+    delete files;
+}
+
+void rocksdb_files_use(rocksdb_options_t *options, const rocksdb_files *files)
+{
+    rocksdb_named_hook_set<Env>(options, "env", files->env.get());
 }
 
 void rocksdb_files_sum_tables(rocksdb_options_t *options)
 {
-    options->rep.file_checksum_gen_factory = std::make_shared<Sums>();
+    rocksdb_named_hook_set<FileChecksumGenFactory>(options, "file_checksum_gen_factory", new Sums);
 }
 
 bool rocksdb_files_checkpoint_reads_logs(void)

@@ -14,12 +14,21 @@
 #include <rocksdb/c.h>
 
 #include "base/data_keys.h"
+#include "node/store/files/external_tables.h"
 
 enum files_reading { FILES_CACHED, FILES_EXPECT_ROT };
 
 /* The keys outlive it; NULL: new files are plain. With keys or FILES_EXPECT_ROT, logs are read with
- * care for rot (log_block_disarm). For rocksdb_env_destroy. */
-rocksdb_env_t *rocksdb_files_env_create(const struct data_keys *keys, enum files_reading reading);
+ * care for rot (log_block_disarm). */
+struct rocksdb_files *rocksdb_files_create(const struct data_keys *keys,
+                                           enum files_reading reading);
+/* As `local`, but with `tables` in `directory` too. They outlive it, and `local` need not. */
+struct rocksdb_files *rocksdb_files_create_external(const struct rocksdb_files *local,
+                                                    const char *directory,
+                                                    struct external_tables *tables);
+void rocksdb_files_destroy(struct rocksdb_files *files);
+/* `files` outlive the options' use of them, and every database that is opened with them. */
+void rocksdb_files_use(rocksdb_options_t *options, const struct rocksdb_files *files);
 
 /* Of the tables that a database with these options writes. */
 void rocksdb_files_sum_tables(rocksdb_options_t *options);

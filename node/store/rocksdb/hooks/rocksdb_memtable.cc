@@ -9,7 +9,7 @@
 #include <mutex>
 #include <vector>
 
-#include "node/store/rocksdb/hooks/rocksdb_handles.h"
+#include "node/store/rocksdb/hooks/rocksdb_named.h"
 
 extern "C" {
 #include "node/store/memtable/memtable.h"
@@ -315,6 +315,7 @@ class Factory final : public MemTableRepFactory
 
 void rocksdb_memtable_use(rocksdb_options_t *options, memtable_lookahead *lookahead)
 {
-    options->rep.memtable_factory =
-        std::make_shared<Factory>(lookahead, rocksdb_options_get_write_buffer_size(options));
+    rocksdb_named_hook_set<MemTableRepFactory>(
+        options, "memtable_factory",
+        new Factory(lookahead, rocksdb_options_get_write_buffer_size(options)));
 }

@@ -157,16 +157,16 @@ static int64_t allowed;
 static uint64_t unflushed, refusals, pending;
 static unsigned properties_asked;
 
-WRAP(struct upkeep_use, rocksdb_upkeep_use, (const rocksdb_options_t *options))
+WRAP(struct upkeep_use, rocksdb_upkeep_use, (struct rocksdb_upkeep * upkeep))
 {
-    return options == NULL ? use : __real_rocksdb_upkeep_use(options);
+    return upkeep == NULL ? use : __real_rocksdb_upkeep_use(upkeep);
 }
 
-WRAP(void, rocksdb_upkeep_allow, (const rocksdb_options_t *options, int64_t bytes))
+WRAP(void, rocksdb_upkeep_allow, (struct rocksdb_upkeep * upkeep, int64_t bytes))
 {
     allowed = bytes;
-    if (options != NULL) {
-        __real_rocksdb_upkeep_allow(options, bytes);
+    if (upkeep != NULL) {
+        __real_rocksdb_upkeep_allow(upkeep, bytes);
     }
 }
 
@@ -320,12 +320,11 @@ static const char *compaction_ends; /* what RocksDB says of the first space */
 
 /* Of 12 bytes it writes 10. */
 WRAP(void, rocksdb_upkeep_compact,
-     (rocksdb_t * database, rocksdb_column_family_handle_t *family,
-      const rocksdb_compactoptions_t *options, const struct upkeep_range *range,
-      bool (*goes_on)(void *), void *context, char **errptr))
+     (rocksdb_t * database, rocksdb_column_family_handle_t *family, enum upkeep_rewrite rewrite,
+      const struct upkeep_range *range, bool (*goes_on)(void *), void *context, char **errptr))
 {
     if (database != NULL) {
-        __real_rocksdb_upkeep_compact(database, family, options, range, goes_on, context, errptr);
+        __real_rocksdb_upkeep_compact(database, family, rewrite, range, goes_on, context, errptr);
         return;
     }
     for (use.claimed_bytes = 12; use.claimed_bytes > 2;

@@ -49,6 +49,7 @@ static void store_open(struct store *store)
     store->database = rocksdb_open(store->setup.rows, directory, &errptr);
     assert_null(errptr);
     store->merge.options = store->setup.rows;
+    store->merge.upkeep = store->setup.upkeep;
 }
 
 static void store_close(struct store *store)
@@ -64,7 +65,7 @@ static void tables_add(struct store *store, unsigned count)
     char *errptr = NULL;
     rocksdb_writeoptions_t *write = rocksdb_writeoptions_create();
     rocksdb_flushoptions_t *flush = rocksdb_flushoptions_create();
-    const uint64_t changes = rocksdb_upkeep_changes(store->setup.rows);
+    const uint64_t changes = rocksdb_upkeep_changes(store->setup.upkeep);
     for (unsigned i = 0; i < count; i++) {
         key[0]++;
         noise_bytes(value, sizeof value, key[0]);
@@ -74,7 +75,7 @@ static void tables_add(struct store *store, unsigned count)
     }
     assert_null(errptr);
     /* Listeners hear of a flush after its caller does. */
-    while (rocksdb_upkeep_changes(store->setup.rows) < changes + count) {
+    while (rocksdb_upkeep_changes(store->setup.upkeep) < changes + count) {
         usleep(1000);
     }
     rocksdb_flushoptions_destroy(flush);
@@ -86,8 +87,8 @@ static size_t tables_after_tick(struct store *store, uint64_t seeks, uint64_t ro
     struct upkeep_table tables[16];
     level0_merge_tick(&store->merge, seeks, room_bytes);
     level0_merge_join(&store->merge);
-    assert_int_equal(rocksdb_upkeep_use(store->setup.rows).claimed_bytes, 0);
-    return rocksdb_upkeep_level0(store->setup.rows, tables, 16);
+    assert_int_equal(rocksdb_upkeep_use(store->setup.upkeep).claimed_bytes, 0);
+    return rocksdb_upkeep_level0(store->setup.upkeep, tables, 16);
 }
 
 static void a_merge_waits_until_reads_have_paid_for_it_and_it_fits(void **state)
