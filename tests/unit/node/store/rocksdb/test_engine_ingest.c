@@ -267,13 +267,16 @@ static void an_ingested_table_counts_as_stored_until_it_is_deleted(void **state)
 /* One in the last level, and one fewer in level 0 than stop commits. RocksDB does not stall an
  * ingestion, but the write that follows it in the same commit. */
 #define TABLES_UNTIL_STALL 36U
+/* If level 0 had less than a twentieth of the last level's bytes, RocksDB 9.10 would merge within
+ * it, and never begin the slow compaction. */
+#define UPPER_ROWS (ROWS / 30)
 
 static atomic_uint tables_ingested;
 
 static void *overlapping_tables_ingest(void *engine)
 {
     while (tables_ingested < 2 * TABLES_UNTIL_STALL &&
-           rows_ingest(engine, tables_ingested == 0 ? 900 : 1) == COLUMBA_OK) {
+           rows_ingest(engine, tables_ingested == 0 ? ROWS : UPPER_ROWS) == COLUMBA_OK) {
         tables_ingested++;
     }
     return NULL;
