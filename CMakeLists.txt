@@ -30,10 +30,6 @@ endif()
 
 option(COLUMBA_CLIENT_ONLY "Build only libcolumba and libcolumba-mls" ${is_subproject})
 option(COLUMBA_ROCKSDB "Build the RocksDB engine (off: in-memory engine only)" ON)
-option(COLUMBA_ROCKSDB_STATIC
-    "Link RocksDB into the node: faster, but a new RocksDB then takes a new build" ON)
-option(COLUMBA_ROCKSDB_INTERNALS
-    "Replace RocksDB's memtable and checksum in the releases that this was tested with" ON)
 option(COLUMBA_JEMALLOC "Link jemalloc into the node: faster, but it takes more memory" ON)
 option(COLUMBA_TESTS "Build the tests" OFF)
 option(COLUMBA_WERROR "Treat compiler warnings as errors" OFF)

@@ -5,5 +5,4 @@ endif()
 columba_program(columba-convert FOLDERS .
     LIBS columba_client columba_store_rocksdb PkgConfig::JANSSON columba_popt PkgConfig::XXHASH
          ${UNISTRING_LIBRARY})
-set_property(TARGET columba-convert PROPERTY HAS_OWN_ROCKSDB ON)
 install(TARGETS columba-convert COMPONENT program)
