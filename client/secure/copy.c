@@ -8,7 +8,7 @@
 #include "client/runtime/path.h"
 #include "client/secure/file.h"
 #include "client/secure/job.h"
-#include "client/store/database/beside.h"
+#include "client/database/beside.h"
 
 struct key_source {
     struct columba_client *client;

@@ -92,7 +92,7 @@
 #include "client/mls/mls.h"
 #include "client/secure/ask.h"
 #include "client/secure/device_lists/roster.h"
-#include "client/store/database/database.h"
+#include "client/database/database.h"
 #include "proto/change.h"
 
 /* USER, a zero byte, DEVICE: what an MLS credential says. Names have no zero bytes. */

@@ -18,7 +18,7 @@
 #include "client/secure/messages/withheld.h"
 #include "client/secure/messages/wrap.h"
 #include "client/secure/reports/proof.h"
-#include "client/store/database/migration.h"
+#include "client/database/migration.h"
 #include "proto/content.h"
 
 #define SUITE MLS_SUITE_X25519_CHACHA20POLY1305_SHA256_ED25519

@@ -9,7 +9,7 @@
 #include "client/runtime/held_files.h"
 #include "client/runtime/library.h"
 #include "client/secure/device.h"
-#include "client/store/database/scrub.h"
+#include "client/database/scrub.h"
 
 /* Questions of a series that are on their way at once: enough to share the nodes' writes to disk,
  * few of those that a connection takes. */

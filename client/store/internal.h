@@ -43,8 +43,8 @@
 #include "client/include/columba_store.h"
 #include "client/runtime/held_files.h"
 #include "client/runtime/library.h"
-#include "client/store/database/database.h"
-#include "client/store/database/scrub.h"
+#include "client/database/database.h"
+#include "client/database/scrub.h"
 #include "client/store/race.h"
 #include "proto/change.h"
 

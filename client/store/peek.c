@@ -1,7 +1,7 @@
 #include "client/store/peek.h"
 
 #include "client/store/chat/chat.h"
-#include "client/store/database/beside.h"
+#include "client/database/beside.h"
 #include "client/store/internal.h"
 #include "client/store/schema.h"
 

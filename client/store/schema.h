@@ -6,7 +6,7 @@
 #ifndef COLUMBA_CLIENT_STORE_SCHEMA_H
 #define COLUMBA_CLIENT_STORE_SCHEMA_H
 
-#include "client/store/database/migration.h"
+#include "client/database/migration.h"
 
 extern const struct file_format schema_format;
 

@@ -10,7 +10,7 @@
 #include "client/runtime/file_lock.h"
 #include "client/runtime/path.h"
 #include "client/store/chat/chat.h"
-#include "client/store/database/beside.h"
+#include "client/database/beside.h"
 #include "client/store/internal.h"
 #include "client/store/peek.h"
 #include "client/store/schema.h"

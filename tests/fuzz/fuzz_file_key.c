@@ -2,7 +2,7 @@
 #include <sodium.h>
 
 #include "base/assert.h"
-#include "client/store/database/file_key.h"
+#include "client/database/file_key.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

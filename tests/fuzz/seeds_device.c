@@ -7,7 +7,7 @@
 #include "client/files/attachment.h"
 #include "client/secure/device_lists/roster.h"
 #include "tests/unit/client/store/first_entries.h"
-#include "client/store/database/file_key.h"
+#include "client/database/file_key.h"
 #include "tests/fuzz/seed.h"
 #include "tests/unit/support/trust_cast.h"
 

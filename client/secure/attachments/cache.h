@@ -9,7 +9,7 @@
 #define COLUMBA_CLIENT_SECURE_ATTACHMENTS_CACHE_H
 
 #include "client/files/ledger.h"
-#include "client/store/database/database.h"
+#include "client/database/database.h"
 
 /* Rises with every cache_use. */
 uint64_t cache_last_use(struct database *store);

@@ -5,7 +5,7 @@
 #include <sys/stat.h>
 
 #include "client/store/internal.h"
-#include "client/store/database/replacement.h"
+#include "client/database/replacement.h"
 
 /* Nothing was written to the log since it was synced. It only grows, until it is emptied. */
 static bool is_on_the_disk(void)

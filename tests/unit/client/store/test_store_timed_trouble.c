@@ -3,7 +3,7 @@
 #include "store_timed_world.h"
 
 #include "client/store/internal.h"
-#include "client/store/database/vault.h"
+#include "client/database/vault.h"
 
 static uint64_t sent_to(const char *name, const char *text, uint32_t lifetime_s)
 {

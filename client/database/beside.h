@@ -3,10 +3,10 @@
  * page and never checkpoints, so it may be killed at any moment. In WAL mode it does not block the
  * owner's transactions.
  */
-#ifndef COLUMBA_CLIENT_STORE_DATABASE_BESIDE_H
-#define COLUMBA_CLIENT_STORE_DATABASE_BESIDE_H
+#ifndef COLUMBA_CLIENT_DATABASE_BESIDE_H
+#define COLUMBA_CLIENT_DATABASE_BESIDE_H
 
-#include "client/store/database/database.h"
+#include "client/database/database.h"
 
 /* As database_open. NOT_FOUND: there is no such file. */
 bool database_open_beside(struct database *database, const char *path,

@@ -15,9 +15,9 @@
 
 #include "tests/unit/support/directory.h"
 #include "client/include/columba_store.h"
-#include "client/store/database/database.h"
-#include "client/store/database/replacement.h"
-#include "client/store/database/vault.h"
+#include "client/database/database.h"
+#include "client/database/replacement.h"
+#include "client/database/vault.h"
 #include "tests/unit/support/call_faults.h"
 
 #define BLOCK_BYTES (FILE_PAGE_BYTES + FILE_SEAL_BYTES)

@@ -1,4 +1,4 @@
-#include "client/store/database/file_key.h"
+#include "client/database/file_key.h"
 
 #include <sodium.h>
 

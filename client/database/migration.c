@@ -1,4 +1,4 @@
-#include "client/store/database/migration.h"
+#include "client/database/migration.h"
 
 #include <stdio.h>
 

@@ -1,4 +1,4 @@
-#include "client/store/database/beside.h"
+#include "client/database/beside.h"
 
 #include <errno.h>
 #include <inttypes.h>

@@ -8,12 +8,12 @@
  *
  * A page that does not open is SQLITE_IOERR_DATA.
  */
-#ifndef COLUMBA_CLIENT_STORE_VAULT_H
-#define COLUMBA_CLIENT_STORE_VAULT_H
+#ifndef COLUMBA_CLIENT_DATABASE_VAULT_H
+#define COLUMBA_CLIENT_DATABASE_VAULT_H
 
 #include <sqlite3.h>
 
-#include "client/store/database/file_key.h"
+#include "client/database/file_key.h"
 
 struct vault {
     sqlite3_vfs vfs;

@@ -8,8 +8,8 @@
  * Nobody but SQLite opens the file: a process that closes any descriptor of it loses all its locks
  * on it, also those of another connection (https://sqlite.org/howtocorrupt.html, 2.2).
  */
-#ifndef COLUMBA_CLIENT_STORE_DATABASE_H
-#define COLUMBA_CLIENT_STORE_DATABASE_H
+#ifndef COLUMBA_CLIENT_DATABASE_H
+#define COLUMBA_CLIENT_DATABASE_H
 
 #include <sqlite3.h>
 #include <stdbool.h>
@@ -18,8 +18,8 @@
 #include "base/error.h"
 #include "base/id.h"
 #include "base/slice.h"
-#include "client/store/database/file_key.h"
-#include "client/store/database/page_gap.h"
+#include "client/database/file_key.h"
+#include "client/database/page_gap.h"
 
 /* Texts of statements in the store's sources; each is a literal. */
 #define DATABASE_STATEMENTS_MAX 256u

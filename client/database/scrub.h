@@ -3,11 +3,11 @@
  * texts (https://sqlite.org/wal.html, 2). Shortly after a commit the log is therefore folded into
  * the file, where secure_delete has overwritten them, and cut to nothing.
  */
-#ifndef COLUMBA_CLIENT_STORE_SCRUB_H
-#define COLUMBA_CLIENT_STORE_SCRUB_H
+#ifndef COLUMBA_CLIENT_DATABASE_SCRUB_H
+#define COLUMBA_CLIENT_DATABASE_SCRUB_H
 
 #include "client/runtime/library.h"
-#include "client/store/database/database.h"
+#include "client/database/database.h"
 
 /* From a commit to the emptying of the log, which costs two syncs; and between two attempts. */
 #define SCRUB_AFTER_MS 2000u

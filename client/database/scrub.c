@@ -1,6 +1,6 @@
-#include "client/store/database/scrub.h"
+#include "client/database/scrub.h"
 
-#include "client/store/database/replacement.h"
+#include "client/database/replacement.h"
 
 #define LOG_PAGES_MAX 1000
 

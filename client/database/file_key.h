@@ -8,8 +8,8 @@
  *
  * Behind it are blocks, each [24 random nonce][XChaCha20-Poly1305 of it], bound to their place.
  */
-#ifndef COLUMBA_CLIENT_STORE_FILE_KEY_H
-#define COLUMBA_CLIENT_STORE_FILE_KEY_H
+#ifndef COLUMBA_CLIENT_DATABASE_FILE_KEY_H
+#define COLUMBA_CLIENT_DATABASE_FILE_KEY_H
 
 #include <stdbool.h>
 #include <stdint.h>

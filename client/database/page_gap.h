@@ -4,8 +4,8 @@
  * That gap is therefore zeroed in every page that a checkpoint writes to the file. The log's pages
  * have checksums and are left alone (https://sqlite.org/fileformat2.html#b_tree_pages).
  */
-#ifndef COLUMBA_CLIENT_STORE_PAGE_GAP_H
-#define COLUMBA_CLIENT_STORE_PAGE_GAP_H
+#ifndef COLUMBA_CLIENT_DATABASE_PAGE_GAP_H
+#define COLUMBA_CLIENT_DATABASE_PAGE_GAP_H
 
 #include <sqlite3.h>
 

@@ -1,10 +1,10 @@
-#include "client/store/database/page_gap.h"
+#include "client/database/page_gap.h"
 
 #include <sodium.h>
 #include <string.h>
 
 #include "base/list.h"
-#include "client/store/database/file_key.h"
+#include "client/database/file_key.h"
 
 enum page_type { INDEX_INTERIOR = 2, TABLE_INTERIOR = 5, INDEX_LEAF = 10, TABLE_LEAF = 13 };
 #define LEAF_HEADER_BYTES 8u

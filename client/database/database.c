@@ -1,4 +1,4 @@
-#include "client/store/database/database.h"
+#include "client/database/database.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -10,8 +10,8 @@
 #include "base/assert.h"
 #include "client/runtime/held_files.h"
 #include "client/runtime/host.h"
-#include "client/store/database/replacement.h"
-#include "client/store/database/vault.h"
+#include "client/database/replacement.h"
+#include "client/database/vault.h"
 
 /* A reader beside us may hold the file for a moment. */
 #define BUSY_MS 2000

@@ -12,8 +12,8 @@
 #include "client/include/columba_store.h"
 #include "client/runtime/file_lock.h"
 #include "client/runtime/library.h"
-#include "client/store/database/database.h"
-#include "client/store/database/replacement.h"
+#include "client/database/database.h"
+#include "client/database/replacement.h"
 
 /* SQLite has its locks there, and never writes that page. */
 #define LOCK_PAGE_OFFSET 0x40000000

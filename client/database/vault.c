@@ -1,4 +1,4 @@
-#include "client/store/database/vault.h"
+#include "client/database/vault.h"
 
 #include <sodium.h>
 #include <stdio.h>

@@ -1,4 +1,4 @@
-#include "client/store/database/replacement.h"
+#include "client/database/replacement.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -7,7 +7,7 @@
 
 #include "client/runtime/host.h"
 #include "client/runtime/path.h"
-#include "client/store/database/file_key.h"
+#include "client/database/file_key.h"
 
 bool replacement_init(struct replacement *replacement, const char *target)
 {

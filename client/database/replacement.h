@@ -2,8 +2,8 @@
  * A file that takes another one's place whole or not at all: it is written as PATH-new, and
  * renamed. Whoever makes one has the lock of PATH. False: errno says why.
  */
-#ifndef COLUMBA_CLIENT_STORE_REPLACEMENT_H
-#define COLUMBA_CLIENT_STORE_REPLACEMENT_H
+#ifndef COLUMBA_CLIENT_DATABASE_REPLACEMENT_H
+#define COLUMBA_CLIENT_DATABASE_REPLACEMENT_H
 
 #include <limits.h>
 #include <stdbool.h>

@@ -6,10 +6,10 @@
  * definition. All steps run in the transaction that opens the file: after a crash the file has the
  * format that it had before, or the newest.
  */
-#ifndef COLUMBA_CLIENT_STORE_MIGRATION_H
-#define COLUMBA_CLIENT_STORE_MIGRATION_H
+#ifndef COLUMBA_CLIENT_DATABASE_MIGRATION_H
+#define COLUMBA_CLIENT_DATABASE_MIGRATION_H
 
-#include "client/store/database/database.h"
+#include "client/database/database.h"
 
 struct file_format {
     uint32_t application_id;
