@@ -1,8 +1,6 @@
 # The public header and the error table it needs, as users find them after installation.
 configure_file(${PROJECT_SOURCE_DIR}/base/error_table.h
     ${PROJECT_BINARY_DIR}/include/columba_error_table.h COPYONLY)
-include(package/sized.cmake)
-columba_sized_header(${CMAKE_CURRENT_SOURCE_DIR}/include ${PROJECT_BINARY_DIR}/include/columba_sized.h)
 add_library(columba_api INTERFACE)
 target_include_directories(columba_api INTERFACE
     ${CMAKE_CURRENT_SOURCE_DIR}/include ${PROJECT_BINARY_DIR}/include)
@@ -23,7 +21,7 @@ columba_library(columba_client
         platform/linux platform/native platform/posix tunnel
     LIBS ${library_parts} columba_api)
 
-# libcolumba.so.0 exports what columba.h declares and nothing else.
+# libcolumba.so.1 exports what the public headers declare and nothing else.
 add_library(libcolumba SHARED $<TARGET_OBJECTS:columba_client>)
 add_library(columba::columba ALIAS libcolumba)
 target_link_libraries(libcolumba PRIVATE columba_options ${library_parts})
@@ -35,7 +33,7 @@ target_link_options(libcolumba PRIVATE
     -Wl,--version-script=${CMAKE_CURRENT_SOURCE_DIR}/package/libcolumba.map)
 set_target_properties(libcolumba PROPERTIES
     LINK_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/package/libcolumba.map
-    OUTPUT_NAME columba EXPORT_NAME columba VERSION ${PROJECT_VERSION} SOVERSION 0)
+    OUTPUT_NAME columba EXPORT_NAME columba VERSION ${PROJECT_VERSION} SOVERSION 1)
 target_include_directories(libcolumba
     PRIVATE ${PROJECT_SOURCE_DIR}
     PUBLIC $<BUILD_INTERFACE:${CMAKE_CURRENT_SOURCE_DIR}/include>
@@ -63,7 +61,6 @@ write_basic_package_version_file(${CMAKE_CURRENT_BINARY_DIR}/columba-config-vers
 install(TARGETS libcolumba EXPORT columba
     LIBRARY DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT library)
 install(FILES ${public_headers} ${PROJECT_BINARY_DIR}/include/columba_error_table.h
-    ${PROJECT_BINARY_DIR}/include/columba_sized.h
     DESTINATION ${CMAKE_INSTALL_INCLUDEDIR} COMPONENT library)
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/columba.pc
     DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig COMPONENT library)

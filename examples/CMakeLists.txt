@@ -1,6 +1,5 @@
 # Built with the rest, so that they stay right, and run: against nobody, which they have to say;
 # mls_pair needs nobody.
-add_compile_options(-UCOLUMBA_EXPLICIT_SIZES) # as an application is compiled
 pkg_check_modules(GLIB IMPORTED_TARGET glib-2.0)
 columba_program(example_hello SOURCES hello.c LIBS libcolumba)
 columba_program(example_app SOURCES app.c LIBS libcolumba)

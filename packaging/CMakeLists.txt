@@ -25,7 +25,7 @@ target_link_libraries(libcolumba_mls PRIVATE
     -Wl,--whole-archive columba_mls -Wl,--no-whole-archive)
 target_link_options(libcolumba_mls PRIVATE -Wl,--version-script,${made}/columba_mls.map)
 set_target_properties(libcolumba_mls PROPERTIES
-    OUTPUT_NAME columba-mls VERSION ${PROJECT_VERSION} SOVERSION 0
+    OUTPUT_NAME columba-mls VERSION ${PROJECT_VERSION} SOVERSION 1
     LINK_DEPENDS ${made}/columba_mls.map)
 install(TARGETS libcolumba_mls
     LIBRARY DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT mls)

@@ -81,8 +81,7 @@ static void upload_begin(struct bridge_call *call, const struct input *input)
         return;
     }
     attachment_name_fit(input->name.is_set ? input->name.text : path_last(path), name);
-    const struct columba_secure_upload upload = {.size = sizeof(upload),
-                                                 .path = path != NULL ? path : name,
+    const struct columba_secure_upload upload = {.path = path != NULL ? path : name,
                                                  .name = name,
                                                  .type = input->type.text,
                                                  .lifetime_s = input->ttl_seconds.u32,
@@ -111,8 +110,7 @@ static void download_begin(struct bridge_call *call, const struct input *input)
     if (!path_check(call) || (path == NULL && !bridge_call_reserve(call, attachment.bytes))) {
         return;
     }
-    const struct columba_secure_download download = {.size = sizeof(download),
-                                                     .url = input->media_url.text,
+    const struct columba_secure_download download = {.url = input->media_url.text,
                                                      .path = path != NULL ? path : attachment.name,
                                                      .endpoint = endpoint_of(input)};
     struct columba_future *future =

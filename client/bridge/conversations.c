@@ -36,7 +36,6 @@ static void conversation_update(struct bridge_call *call, const struct input *in
     const struct input_field *retention = &input->retention_seconds;
     const bool is_forever = retention->is_set && retention->u32 == 0;
     const struct columba_conversation_change change = {
-        .size = sizeof(change),
         .by = call->bridge->user,
         .conversation = input->conversation.text,
         .title = input->title.text,
@@ -124,7 +123,6 @@ static void report_file(struct bridge_call *call, const struct input *input)
 static void conversation_create(struct bridge_call *call, const struct input *input)
 {
     const struct columba_conversation_new create = {
-        .size = sizeof(create),
         .by = call->bridge->user,
         .name = input->conversation.text,
         .title = input->title.text,
@@ -141,8 +139,7 @@ static void conversation_create(struct bridge_call *call, const struct input *in
 static struct columba_future *members_request(const struct bridge_call *call,
                                               const struct columba_id *after)
 {
-    const struct columba_members_read read = {.size = sizeof(read),
-                                              .conversation = call->input.conversation.text,
+    const struct columba_members_read read = {.conversation = call->input.conversation.text,
                                               .reader = call->bridge->user,
                                               .after = after};
     return columba_members(call->bridge->client, &read, NULL);

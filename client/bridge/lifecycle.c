@@ -99,8 +99,7 @@ static bool files_open(struct bridge_call *call, const uint8_t *key)
         return false;
     }
     snprintf(path, path_bytes, "%s/store.keys", call->input.folder.text);
-    const struct columba_secure_new keys = {.size = sizeof(keys),
-                                            .path = path,
+    const struct columba_secure_new keys = {.path = path,
                                             .user = bridge->user,
                                             .device = bridge->device,
                                             .store_key = key,
@@ -121,7 +120,6 @@ static bool files_open(struct bridge_call *call, const uint8_t *key)
     }
     snprintf(path, path_bytes, "%s/store", call->input.folder.text);
     const struct columba_store_new store = {
-        .size = sizeof(store),
         .path = path,
         .user = bridge->user,
         .device = bridge->device,

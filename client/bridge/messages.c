@@ -60,8 +60,7 @@ static void message_send(struct bridge_call *call, const struct input *input)
                                               .mentions_everybody = input->mentions_everyone.flag,
                                               .lifetime_s = input->ttl_seconds.u32};
     const char *text = input->text.is_set ? input->text.text : "";
-    const struct columba_message_send message = {.size = sizeof(message),
-                                                 .to = input->to.text,
+    const struct columba_message_send message = {.to = input->to.text,
                                                  .to_user = input->to_user.text,
                                                  .body = text,
                                                  .body_bytes = strlen(text),

@@ -5,8 +5,7 @@
 
 static void profile_set(struct bridge_call *call, const struct input *input)
 {
-    const struct columba_profile_change change = {.size = sizeof(change),
-                                                  .user = call->bridge->user,
+    const struct columba_profile_change change = {.user = call->bridge->user,
                                                   .display_name = input->name.text,
                                                   .avatar = input->avatar.text,
                                                   .fields = input->fields.attributes,

@@ -10,8 +10,7 @@
 #include "ring/consistency.h"
 #include "proto/content.h"
 
-/* No struct of arguments ever grows to this; more is a size that was never set. */
-#define ARGUMENTS_MAX_BYTES 4096u
+#define WRONG_SIZE_TEXT "the call's arguments have a wrong `size`: leave it 0"
 /* What a message takes beside its texts; for the count of bytes under way. */
 #define CALL_OVERHEAD_BYTES 256u
 
@@ -54,10 +53,23 @@ static bool made_at_set(struct columba_future *future, uint64_t made_at_ms)
     return true;
 }
 
-size_t call_options_bytes(const struct columba_call *call)
+const char *call_options_take(const struct columba_client *client, const struct columba_call *call,
+                              struct columba_call_as *out_options)
 {
-    const bool is_plain = call->size < offsetof(struct columba_call_as, made_at_ms);
-    return is_plain ? sizeof(struct columba_call) : sizeof(struct columba_call_as);
+    if (call == NULL) {
+        *out_options = (struct columba_call_as){.as_user = NULL};
+    } else if (call->size == sizeof(*out_options)) {
+        memcpy(out_options, call, sizeof(*out_options));
+        return NULL;
+    } else if (call->size != 0 && call->size != sizeof(*call) && call->size != CALL_SIZE_INTERNAL) {
+        return WRONG_SIZE_TEXT;
+    } else if (client->requires_call_as && call->size != CALL_SIZE_INTERNAL) {
+        return "initialise the call with COLUMBA_CALL_AS";
+    } else {
+        *out_options = (struct columba_call_as){.call = *call};
+    }
+    out_options->call.size = sizeof(*out_options);
+    return NULL;
 }
 
 struct id call_id_bound(const struct columba_future *future)
@@ -78,22 +90,14 @@ struct columba_future *call_begin(struct columba_client *client, const struct co
         return NULL;
     }
     future->step = step;
+    struct columba_call_as as;
     const char *refusal = library_refusal(client);
+    refusal = refusal != NULL ? refusal : call_options_take(client, call, &as);
     if (refusal != NULL) {
         future_refuse(future, ERR_INVALID, "%s", refusal);
         return future;
     }
-    /* The headers give a program's plain call this size; the library's own calls have none. */
-    if (client->requires_call_as && call != NULL && call->size == sizeof(*call)) {
-        future_refuse(future, ERR_INVALID, "initialise the call with COLUMBA_CALL_AS");
-        return future;
-    }
-    struct columba_call_as as = {.as_user = NULL};
     enum consistency known;
-    if (call != NULL &&
-        !call_arguments(future, call, (struct columba_call *)&as, call_options_bytes(call))) {
-        return call_end(future);
-    }
     const struct columba_call own = as.call;
     if (own.consistency != COLUMBA_CONSISTENCY_DEFAULT &&
         (!consistency_from_number((uint32_t)own.consistency, &known) ||
@@ -128,45 +132,23 @@ struct columba_future *call_begin_own(struct columba_client *client,
     return call_end(future);
 }
 
-static bool is_all_zero(const uint8_t *bytes, size_t size)
-{
-    for (size_t i = 0; i < size; i++) {
-        if (bytes[i] != 0) {
-            return false;
-        }
-    }
-    return true;
-}
-
-const char *arguments_copy(const void *given, void *out, size_t size, size_t first_bytes)
+const char *arguments_take(const void *given, void *out, size_t size)
 {
     size_t said;
     if (given == NULL) {
         return "the call's arguments are missing (NULL)";
     }
     memcpy(&said, given, sizeof(said));
-    /* No sizeof is like this, but the first field of a struct of b20b72c7 is. */
-    if (said % sizeof(said) != 0 || said > ARGUMENTS_MAX_BYTES) {
-        return "the call's arguments begin with a size that the library does not know; leave "
-               "`size` "
-               "0, or compile a program that lists its fields by position with -DCOLUMBA_FIRST_API";
+    if (said != 0 && said != size) {
+        return WRONG_SIZE_TEXT;
     }
-    said = said == 0 ? first_bytes : said;
-    bool is_known = said <= size || is_all_zero((const uint8_t *)given + size, said - size);
-    if (!is_known) {
-        return "the call's arguments set fields that version " COLUMBA_VERSION
-               " of the library does not know";
-    }
-    memset(out, 0, size);
-    memcpy(out, given, said < size ? said : size);
-    memcpy(out, &size, sizeof(size)); /* the copy may be passed on to another call */
+    memcpy(out, given, size);
     return NULL;
 }
 
-bool call_arguments_copy(struct columba_future *future, const void *given, void *out, size_t size,
-                         size_t first_bytes)
+bool call_arguments(struct columba_future *future, const void *given, void *out, size_t size)
 {
-    const char *problem = arguments_copy(given, out, size, first_bytes);
+    const char *problem = arguments_take(given, out, size);
     if (problem != NULL) {
         future_refuse(future, ERR_INVALID, "%s", problem);
     }

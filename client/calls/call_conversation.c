@@ -6,8 +6,6 @@
 #include "client/runtime/library.h"
 #include "proto/act.h"
 
-#undef columba_conversation_create /* columba_compat.h */
-
 /* --- create ---------------------------------------------------------------------------------- */
 
 /* Of one request, beside who makes it, and with this many bytes of names; a conversation with more

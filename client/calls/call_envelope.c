@@ -47,9 +47,6 @@ bool call_envelope_check(struct columba_future *future, const struct columba_env
         future_refuse(future, ERR_INVALID,
                       "a TTL of %u s is above the limit of %u (ten years); 0 means no expiry",
                       envelope->lifetime_s, COLUMBA_LIFETIME_MAX_S);
-    } else if (memcmp(envelope->reserved, call_no_envelope.reserved, sizeof(envelope->reserved)) !=
-               0) {
-        future_refuse(future, ERR_INVALID, "an envelope's reserved fields are not zero");
     } else {
         return reply_check(future, envelope, use);
     }

@@ -65,10 +65,6 @@ static bool import_row(struct columba_future *future, struct slice conversation,
                                          .created_at_ms = message->created_at_ms,
                                          .envelope = message->envelope,
                                          .type = message->type};
-    if (message->reserved[0] != 0) {
-        future_refuse(future, ERR_INVALID, "a message's reserved field is not zero");
-        return false;
-    }
     if (!message_id_is_valid(&content.message)) {
         future_refuse(future, ERR_INVALID, "a message id is not a version 7 UUID");
         return false;
@@ -128,10 +124,6 @@ static bool inbox_row(struct columba_future *future, const struct columba_import
 {
     struct slice user;
     struct id conversation;
-    if (row->reserved[0] != 0 || row->reserved[1] != 0) {
-        future_refuse(future, ERR_INVALID, "an inbox row's reserved fields are not zero");
-        return false;
-    }
     if (!call_name(future, "user", row->user, &user) ||
         !call_conversation(future, row->conversation, &conversation)) {
         return false;

@@ -8,8 +8,6 @@
 #include "proto/change.h"
 #include "proto/pair.h"
 
-#undef columba_inbox /* columba_compat.h */
-
 #define INBOX_ROWS_DEFAULT 100u
 
 /* --- inbox ----------------------------------------------------------------------------------- */

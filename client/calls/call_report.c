@@ -115,7 +115,6 @@ struct columba_future *columba_message_remove(struct columba_client *client,
                                               const struct columba_call *call)
 {
     const struct columba_message_delete deletion = {
-        .size = sizeof(deletion),
         .from = COLUMBA_MODERATOR,
         .conversation = conversation,
         .message = message != NULL ? *message : (struct columba_id){{0}},

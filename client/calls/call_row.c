@@ -23,10 +23,6 @@ _Static_assert(COLUMBA_ROW_VALUE_MAX_BYTES == WIDE_VALUE_MAX_BYTES, "… values,
 _Static_assert(COLUMBA_ROW_ELEMENT_MAX_BYTES == WIDE_ELEMENT_MAX_BYTES, "… elements");
 _Static_assert(COLUMBA_ROW_MAX_BYTES == WIDE_ROW_MAX_BYTES, "… and rows");
 
-/* Programs that were compiled without the field pass empty arrays for none. */
-#define ALLOWS_EMPTY(given, own)                                                                   \
-    ((own).allows_empty || (given)->size <= offsetof(__typeof__(own), allows_empty))
-
 /* False: refused. */
 static bool length_check(struct columba_future *future, const char *field, const void *pointer,
                          size_t length, bool allows_empty)
@@ -134,9 +130,7 @@ static bool column_check(struct columba_future *future, const struct columba_row
         return false;
     }
     const char *problem = NULL;
-    if (column->reserved[0] != 0 || column->reserved[1] != 0) {
-        problem = "has reserved fields that are not zero";
-    } else if (column->lifetime_s > COLUMBA_LIFETIME_MAX_S) {
+    if (column->lifetime_s > COLUMBA_LIFETIME_MAX_S) {
         problem = "has a TTL of more than ten years";
     } else if (column->value == NULL && column->value_bytes > 0) {
         problem = "has a NULL value with a length";
@@ -316,7 +310,7 @@ static bool write_take(struct columba_future *future, const struct columba_row_w
     }
     const struct columba_row_write *write = &own;
     if (is_removal &&
-        !length_check(future, "columns", own.columns, own.column_count, ALLOWS_EMPTY(given, own))) {
+        !length_check(future, "columns", own.columns, own.column_count, own.allows_empty)) {
         return false;
     }
     struct message_wide_write *request =
@@ -570,7 +564,7 @@ struct columba_future *columba_row_delete_range(struct columba_client *client,
         return call_end(future);
     }
     /* The empty key precedes all others: it may stand for the start, but never for the end. */
-    if (!length_check(future, "from", range.from, range.from_bytes, ALLOWS_EMPTY(given, range)) ||
+    if (!length_check(future, "from", range.from, range.from_bytes, range.allows_empty) ||
         !length_check(future, "to", range.to, range.to_bytes, false)) {
         return call_end(future);
     }
@@ -624,7 +618,7 @@ struct columba_future *columba_row_scan(struct columba_client *client,
     struct columba_future *future = call_begin(client, call, page_told);
     struct columba_row_range range;
     if (!call_is_begun(future) || !call_arguments(future, given, &range, sizeof(range)) ||
-        !length_check(future, "to", range.to, range.to_bytes, ALLOWS_EMPTY(given, range))) {
+        !length_check(future, "to", range.to, range.to_bytes, range.allows_empty)) {
         return call_end(future);
     }
     struct message *message =
@@ -685,7 +679,6 @@ static struct columba_future *row_change(struct columba_client *client,
         !call_arguments(future, given_condition, &condition, sizeof(condition))) {
         return call_end(future);
     }
-    condition.allows_empty = ALLOWS_EMPTY(given_condition, condition);
     if (write_take(future, write, is_removal) && condition_take(future, &condition)) {
         row_submit(future);
     }

@@ -4,8 +4,6 @@
 #include "client/runtime/library.h"
 #include "proto/content.h"
 
-#undef columba_send /* columba_compat.h */
-
 _Static_assert(COLUMBA_TYPE_SECURE == CONTENT_TYPE_END_TO_END, "nodes recognise this type");
 
 static struct call_content send_content(const struct columba_message_send *send)

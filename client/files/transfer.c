@@ -7,14 +7,12 @@
 #include "base/assert.h"
 
 /* call_begin has checked the options. */
-static void options_copy(struct columba_transfer *transfer, const struct columba_call *call)
+static void options_copy(struct columba_transfer *transfer, const struct columba_client *client,
+                         const struct columba_call *call)
 {
     struct columba_call_as *options = &transfer->options;
-    if (call != NULL) {
-        const size_t size = call_options_bytes(call);
-        const char *problem = arguments_take(call, (struct columba_call *)options, size);
-        COLUMBA_ASSERT(problem == NULL);
-    }
+    const char *problem = call_options_take(client, call, options);
+    COLUMBA_ASSERT(problem == NULL);
     options->made_at_ms = 0; /* a transfer writes one row several times */
     if (options->as_user != NULL) {
         snprintf(transfer->as_user, sizeof(transfer->as_user), "%s", options->as_user);
@@ -64,7 +62,7 @@ struct columba_transfer *transfer_create(struct columba_future *check,
     transfer->piece_capacity = capacity;
     transfer->work.entry.file = *file;
     chunks_begin(&transfer->stream, file);
-    options_copy(transfer, call);
+    options_copy(transfer, check->client, call);
     check->client->dependents++;
     const char *problem = file_job_init(&transfer->work.job, check->client,
                                         transfer->options.call.timeout_ms, bucket);

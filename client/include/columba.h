@@ -65,9 +65,7 @@
  * are Unix milliseconds. Text handed in is NUL-terminated; bodies have a length.
  *
  * Structs. Set what is not used to zero. Those that calls take begin with their size: leave it 0,
- * and the headers fill it in, except in columba_call_as; those that come back or are in arrays have
- * room in reserve. So a program goes on working with later versions of the library, and an older
- * library refuses (INVALID) what it does not know instead of passing it over. NULL where something
+ * except in columba_call_as. A release that changes a struct has a new soname. NULL where something
  * is needed is INVALID as well, never a crash; getters of NULL return NULL, 0 or INVALID.
  *
  * Encryption. With an application key (columba_options_set_key…) bodies are sealed before they
@@ -165,10 +163,8 @@ struct columba_error_info {
     /* RATE_LIMITED: the node refuses the same call for so long. The library waits and repeats it
      * where the call's timeout leaves time for that. */
     uint32_t retry_after_ms;
-    uint32_t reserved_word;
     /* TOO_LATE: the least `made_at_ms` with which the call can succeed. */
     uint64_t moved_to_ms;
-    uint64_t reserved[2]; /* for later versions */
 };
 
 /* "UNAVAILABLE"; "UNKNOWN" for a number that is no code. Static. */
@@ -378,8 +374,7 @@ enum columba_event_type {
 struct columba_event {
     enum columba_event_type type;
     struct columba_future *future;
-    const char *text;     /* until the next columba_event_next or dispatch */
-    uint64_t reserved[4]; /* for later versions */
+    const char *text; /* until the next columba_event_next or dispatch */
 };
 
 /* The next event, false if there is none. Events of futures wait until they are taken, the future
@@ -454,7 +449,6 @@ struct columba_envelope {
     uint32_t lifetime_s;
     uint64_t media_bytes;      /* the size of what media_url names; 0: not said */
     const uint8_t *media_hash; /* its hash, COLUMBA_MEDIA_HASH_BYTES of the application's; NULL */
-    uint64_t reserved[4];      /* zero */
 };
 
 struct columba_message_send {
@@ -741,14 +735,12 @@ struct columba_member {
     struct columba_id read_up_to;
     uint64_t joined_at_ms;
     enum columba_role role;
-    uint64_t reserved[2]; /* for later versions */
 };
 
 struct columba_member_page {
     const struct columba_member *members; /* by user id */
     size_t count;
-    bool more;            /* go on after the last one */
-    uint64_t reserved[4]; /* for later versions */
+    bool more; /* go on after the last one */
 };
 
 /* UNKNOWN_CONVERSATION, NOT_A_MEMBER. */
@@ -818,7 +810,6 @@ struct columba_reaction {
     const char *text; /* "" with a problem */
     bool is_encrypted;
     enum columba_error_code problem; /* OK, WRONG_KEY */
-    uint64_t reserved[2];            /* for later versions */
 };
 
 struct columba_reaction_total {
@@ -832,7 +823,6 @@ struct columba_column {
     size_t value_bytes;
     bool is_encrypted;
     enum columba_error_code problem; /* OK, WRONG_KEY */
-    uint64_t reserved[2];            /* for later versions */
 };
 
 struct columba_message {
@@ -890,7 +880,6 @@ struct columba_history_page {
     bool more_back;
     struct columba_id next;
     struct columba_id back;
-    uint64_t reserved[4]; /* for later versions */
 };
 
 /* UNKNOWN_CONVERSATION, NOT_A_MEMBER (the reader never was one). */
@@ -981,7 +970,6 @@ struct columba_inbox_page {
     size_t count;                              /* may be less than `limit` where others follow */
     bool more; /* go on with `next`; what gets a message meanwhile is at the front again */
     struct columba_inbox_cursor next;
-    uint64_t reserved[4]; /* for later versions */
 };
 
 /* A conversation is on the page that its newest message belongs to, however the nodes differ at
@@ -1049,7 +1037,6 @@ struct columba_receipt {
     struct columba_id user;
     const char *name;
     enum columba_receipt_status status;
-    uint64_t reserved[2]; /* for later versions */
 };
 
 struct columba_receipt_list {
@@ -1062,7 +1049,6 @@ struct columba_receipt_list {
      * count any more. By user id. */
     const struct columba_receipt *receipts;
     size_t count;
-    uint64_t reserved[4]; /* for later versions */
 };
 
 /* Of a message, or of the newest one if `message` is NULL. UNKNOWN_CONVERSATION, UNKNOWN_MESSAGE;
@@ -1096,7 +1082,6 @@ struct columba_import_message {
     const char *media_url;                   /* NULL: none */
     const struct columba_envelope *envelope; /* NULL: nothing beside the text */
     uint32_t retention_s; /* it expires this long after its id's time at the latest; 0: no limit */
-    uint32_t reserved[1]; /* zero */
 };
 
 /* Stores messages as they are, sealed if a key is set, without telling anybody: no unread, no
@@ -1115,7 +1100,6 @@ struct columba_import_inbox {
     struct columba_id last;   /* newest message */
     struct columba_id marker; /* read up to here */
     bool is_channel;          /* the conversation is a channel */
-    uint64_t reserved[2];     /* zero */
 };
 
 /* Writes inbox rows of any users, and each marker as that member's read_up_to; what is there
@@ -1137,9 +1121,6 @@ COLUMBA_API struct columba_future *columba_admin(struct columba_client *client, 
 /* The answer, one JSON object, of a columba_admin that is done; NULL otherwise. */
 COLUMBA_API const char *columba_future_json(const struct columba_future *future);
 
-#define COLUMBA_SIZED_H
-#include "columba_sized.h"
-
 #ifdef __cplusplus
 }
 #endif
@@ -1151,8 +1132,5 @@ COLUMBA_API const char *columba_future_json(const struct columba_future *future)
 #include "columba_row.h"
 #include "columba_session.h"
 #include "columba_table.h"
-
-/* Last, because it renames what the others declare. */
-#include "columba_compat.h"
 
 #endif

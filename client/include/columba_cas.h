@@ -43,8 +43,7 @@ struct columba_cas_value {
     uint64_t revision; /* 0: it was never written */
     const void *value; /* NULL: there is none */
     size_t value_bytes;
-    bool was_changed;     /* by this call; else this is what it met */
-    uint64_t reserved[2]; /* for later versions */
+    bool was_changed; /* by this call; else this is what it met */
 };
 
 /* Sets the value if it has the revision. Another revision is no error: columba_future_cas tells
@@ -59,9 +58,6 @@ COLUMBA_API struct columba_future *columba_cas_read(struct columba_client *clien
                                                     const struct columba_call *call);
 /* Of one of these two that is done; NULL otherwise. */
 COLUMBA_API const struct columba_cas_value *columba_future_cas(const struct columba_future *future);
-
-#define COLUMBA_CAS_SIZED_H
-#include "columba_sized.h"
 
 #ifdef __cplusplus
 }

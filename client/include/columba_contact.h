@@ -55,7 +55,6 @@ struct columba_contacts_read {
 struct columba_contact {
     const char *name; /* "": strangers */
     enum columba_contact_rule rule;
-    uint64_t reserved[2]; /* for later versions */
 };
 
 struct columba_contact_page {
@@ -63,7 +62,6 @@ struct columba_contact_page {
     size_t count;                           /* may be 0 where others follow */
     bool more;                              /* go on with `next` */
     struct columba_id next;
-    uint64_t reserved[2]; /* for later versions */
 };
 
 /* Those for whom the user has set something. UNAVAILABLE, TIMEOUT, INVALID. */
@@ -73,9 +71,6 @@ COLUMBA_API struct columba_future *columba_contacts(struct columba_client *clien
 /* Of a columba_contacts that is done, and as long as the future lives; NULL otherwise. */
 COLUMBA_API const struct columba_contact_page *columba_future_contacts(
     const struct columba_future *future);
-
-#define COLUMBA_CONTACT_SIZED_H
-#include "columba_sized.h"
 
 #ifdef __cplusplus
 }

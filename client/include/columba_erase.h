@@ -34,10 +34,9 @@ struct columba_erase_progress {
     bool is_done;
     const void *cursor;
     size_t cursor_bytes;
-    const char *node;     /* whose turn it was; "" when done */
-    const char *task;     /* the id of the task that is running there; "": none */
-    const char *counts;   /* a JSON object: what that node has erased, if it has just finished */
-    uint64_t reserved[2]; /* for later versions */
+    const char *node;   /* whose turn it was; "" when done */
+    const char *task;   /* the id of the task that is running there; "": none */
+    const char *counts; /* a JSON object: what that node has erased, if it has just finished */
 };
 
 /* FORBIDDEN: it needs an operator identity. UNAVAILABLE: a node is down, or cannot deliver its
@@ -57,7 +56,7 @@ enum columba_erase_state {
 };
 
 /* Hides the data and queues the erasure. The order has neither a cursor nor is_partial. FORBIDDEN,
- * INVALID. NOT_SUPPORTED: it needs cluster format 22. After any other error, repeat the call. */
+ * INVALID. After any other error, repeat the call. */
 COLUMBA_API struct columba_future *columba_erase_submit(struct columba_client *client,
                                                         const struct columba_erase_order *order,
                                                         const struct columba_call *call);
@@ -68,9 +67,6 @@ COLUMBA_API struct columba_future *columba_erase_status(struct columba_client *c
 /* The result of these two; otherwise COLUMBA_ERASE_NONE. */
 COLUMBA_API enum columba_erase_state columba_future_erase_state(
     const struct columba_future *future);
-
-#define COLUMBA_ERASE_SIZED_H
-#include "columba_sized.h"
 
 #ifdef __cplusplus
 }

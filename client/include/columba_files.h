@@ -123,7 +123,6 @@ struct columba_file {
     uint64_t quota_bytes; /* what it counts toward the quota */
     uint64_t uploaded_at_ms;
     const char *conversation; /* that its upload named; "": none */
-    uint64_t reserved[4];     /* for later versions */
 };
 
 struct columba_file_page {
@@ -131,7 +130,6 @@ struct columba_file_page {
     size_t count;
     bool more;
     struct columba_id next; /* with `more`: the next page's `after` */
-    uint64_t reserved[2];   /* for later versions */
 };
 
 /* The files that count toward the user's quota, by id. `after` may be NULL. For that user or a
@@ -156,9 +154,6 @@ struct columba_file_deletion {
 COLUMBA_API struct columba_future *columba_file_delete(struct columba_client *client,
                                                        const struct columba_file_deletion *deletion,
                                                        const struct columba_call *call);
-
-#define COLUMBA_FILES_SIZED_H
-#include "columba_sized.h"
 
 #ifdef __cplusplus
 }

@@ -110,9 +110,6 @@ COLUMBA_API struct columba_future *columba_login_accept(struct columba_client *c
  * is a replica of the user where possible. The future owns the text. */
 COLUMBA_API const char *columba_future_login_node(const struct columba_future *future);
 
-#define COLUMBA_GATEWAY_SIZED_H
-#include "columba_sized.h"
-
 #ifdef __cplusplus
 }
 #endif

@@ -83,9 +83,6 @@ COLUMBA_API const char *columba_future_identity(const struct columba_future *fut
  * which the future owns. Keep it: by it this one device can be revoked. */
 COLUMBA_API const char *columba_future_public_key(const struct columba_future *future);
 
-#define COLUMBA_IDENTITY_SIZED_H
-#include "columba_sized.h"
-
 #ifdef __cplusplus
 }
 #endif

@@ -1,8 +1,7 @@
 /*
  * libcolumba_moderation: bans from a conversation, and suspension from a keyspace.
  *
- * Include this header in addition to columba.h. Its calls need a finalized 0.3.0 cluster
- * (NOT_SUPPORTED).
+ * Include this header in addition to columba.h.
  */
 #ifndef COLUMBA_MODERATION_H
 #define COLUMBA_MODERATION_H
@@ -31,7 +30,6 @@ struct columba_ban_page {
     size_t count; /* may be 0 although more follow */
     bool more;    /* go on with `after` set to `next` */
     struct columba_id next;
-    uint64_t reserved[2]; /* for later versions */
 };
 
 /* For admins, owners and backends. UNKNOWN_CONVERSATION, NOT_A_MEMBER, NOT_ALLOWED. */
@@ -46,9 +44,6 @@ COLUMBA_API const struct columba_ban_page *columba_future_bans(const struct colu
 COLUMBA_API struct columba_future *columba_user_suspend(struct columba_client *client,
                                                         const char *user, bool is_suspended,
                                                         const struct columba_call *call);
-
-#define COLUMBA_MODERATION_SIZED_H
-#include "columba_sized.h"
 
 #ifdef __cplusplus
 }

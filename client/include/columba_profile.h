@@ -1,8 +1,7 @@
 /*
  * libcolumba_profile: what an application displays for users and conversations.
  *
- * Include this header in addition to columba.h. Its calls need a finalized 0.3.0 cluster
- * (NOT_SUPPORTED).
+ * Include this header in addition to columba.h.
  */
 #ifndef COLUMBA_PROFILE_H
 #define COLUMBA_PROFILE_H
@@ -41,15 +40,13 @@ struct columba_profile {
     const char *display_name;
     const char *avatar;
     const struct columba_attribute *fields;
-    bool hides_presence;  /* reported only to that user and to backends */
-    bool is_suspended;    /* reported only to backends */
-    uint64_t reserved[4]; /* for later versions */
+    bool hides_presence; /* reported only to that user and to backends */
+    bool is_suspended;   /* reported only to backends */
 };
 
 struct columba_profile_list {
     const struct columba_profile *profiles; /* one for each name, in the order given */
     size_t count;
-    uint64_t reserved[2]; /* for later versions */
 };
 
 /* Every user of the keyspace may ask. INVALID, TOO_LARGE. */
@@ -63,7 +60,6 @@ COLUMBA_API const struct columba_profile_list *columba_future_profiles(
 struct columba_conversation_list {
     const struct columba_conversation *conversations; /* in the order given */
     size_t count;
-    uint64_t reserved[2]; /* for later versions */
 };
 
 /* columba_conversation_get for many. It omits conversations that do not exist, and those that a
@@ -84,9 +80,6 @@ COLUMBA_API struct columba_future *columba_conversation_clear(struct columba_cli
                                                               const char *conversation,
                                                               const struct columba_id *up_to,
                                                               const struct columba_call *call);
-
-#define COLUMBA_PROFILE_SIZED_H
-#include "columba_sized.h"
 
 #ifdef __cplusplus
 }

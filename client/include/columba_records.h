@@ -1,8 +1,7 @@
 /*
  * libcolumba_records: list, export, import and follow everything in a keyspace.
  *
- * These calls need a service or operator identity (FORBIDDEN) and a finalized 0.2.0 cluster
- * (NOT_SUPPORTED). columba.h includes this header.
+ * These calls need a service or operator identity (FORBIDDEN). columba.h includes this header.
  */
 #ifndef COLUMBA_H
 #include "columba.h" /* which includes this header at its end */
@@ -46,13 +45,6 @@ struct columba_field {
 
 struct columba_partition; /* columba_table.h */
 
-/* C99 has no anonymous unions. */
-#if defined(__GNUC__)
-#define COLUMBA_ANONYMOUS __extension__
-#else
-#define COLUMBA_ANONYMOUS
-#endif
-
 /* The whole current state of one thing, which `type`, `owner` and `key` identify. */
 struct columba_record {
     enum columba_record_type type;
@@ -66,14 +58,9 @@ struct columba_record {
     const struct columba_message *message; /* NULL: another type, or expired */
     /* Of columba_changes: when an import wrote the record, if that is among its changes; else 0. */
     uint64_t imported_at_ms;
-    COLUMBA_ANONYMOUS union {
-        uint64_t reserved[1]; /* zero, but for `partition` */
-        /* Of a row: its table and partition key; NULL: unknown. columba_merge stores them. */
-        const struct columba_partition *partition;
-    };
+    /* Of a row: its table and partition key; NULL: unknown. columba_merge stores them. */
+    const struct columba_partition *partition;
 };
-
-#undef COLUMBA_ANONYMOUS
 
 struct columba_records_read {
     size_t size;          /* 0, or sizeof */
@@ -92,7 +79,6 @@ struct columba_record_page {
     bool more;
     uint32_t nodes_unread; /* of columba_changes: nodes whose log could not be read */
     uint64_t reached_ms;   /* of columba_changes: about the time of `position`; 0: unknown */
-    uint64_t reserved[1];  /* for later versions */
 };
 
 /* A page of all records. One that exists throughout a scan appears exactly once. */
@@ -100,8 +86,7 @@ COLUMBA_API struct columba_future *columba_scan(struct columba_client *client,
                                                 const struct columba_records_read *read,
                                                 const struct columba_call *call);
 /* A page of the records that changed after the position, each at least once. Without a position it
- * returns the current one. POSITION_EXPIRED; CONFIGURATION if the stream is off; NOT_SUPPORTED
- * for `parts` before cluster format 22. */
+ * returns the current one. POSITION_EXPIRED; CONFIGURATION if the stream is off. */
 COLUMBA_API struct columba_future *columba_changes(struct columba_client *client,
                                                    const struct columba_records_read *read,
                                                    const struct columba_call *call);
@@ -128,7 +113,6 @@ struct columba_name_page {
     const char *const *names;
     size_t count; /* may be 0 although more follow */
     bool more;
-    uint64_t reserved[2]; /* for later versions */
 };
 
 /* NULL: no memory, or no such kind. */
@@ -142,9 +126,6 @@ COLUMBA_API const struct columba_name_page *columba_future_names(
     const struct columba_future *future);
 /* Its last future must be done or destroyed. Accepts NULL. */
 COLUMBA_API void columba_catalog_destroy(struct columba_catalog *catalog);
-
-#define COLUMBA_RECORDS_SIZED_H
-#include "columba_sized.h"
 
 #ifdef __cplusplus
 }

@@ -1,8 +1,7 @@
 /*
  * libcolumba_report: members report messages and users, and a backend acts on the reports.
  *
- * Include this header in addition to columba.h. Nodes before 0.4.0 reject a report
- * (NOT_SUPPORTED).
+ * Include this header in addition to columba.h.
  */
 #ifndef COLUMBA_REPORT_H
 #define COLUMBA_REPORT_H
@@ -69,7 +68,6 @@ struct columba_report_version {
     /* The reported user wrote exactly this, as this message of this conversation. False: it is only
      * the reporter's word. */
     bool is_verified;
-    uint64_t reserved[2]; /* for later versions */
 };
 
 struct columba_report_entry {
@@ -82,8 +80,7 @@ struct columba_report_entry {
     const char *reason;
     const struct columba_report_version *versions; /* of the message: as sent, and as edited */
     size_t version_count;
-    bool is_verified;     /* it has versions, and all are verified */
-    uint64_t reserved[4]; /* for later versions */
+    bool is_verified; /* it has versions, and all are verified */
 };
 
 struct columba_report_page {
@@ -91,7 +88,6 @@ struct columba_report_page {
     size_t count; /* may be 0 although more follow */
     bool more;    /* go on with `after` set to `next` */
     struct columba_id next;
-    uint64_t reserved[2]; /* for later versions */
 };
 
 /* Lists and verifies the open reports, oldest first. For backends (FORBIDDEN). */
@@ -114,9 +110,6 @@ COLUMBA_API struct columba_future *columba_message_remove(struct columba_client 
                                                           const char *conversation,
                                                           const struct columba_id *message,
                                                           const struct columba_call *call);
-
-#define COLUMBA_REPORT_SIZED_H
-#include "columba_sized.h"
 
 #ifdef __cplusplus
 }

@@ -69,7 +69,6 @@ struct columba_row_column {
      * is gone (0: it stays). */
     uint64_t stamp;
     uint64_t expires_at_ms;
-    uint64_t reserved[2]; /* zero */
 };
 
 struct columba_row_write {
@@ -123,7 +122,6 @@ struct columba_row_change {
     size_t row_bytes;
     const struct columba_row_column *columns;
     size_t column_count;
-    uint64_t reserved[2]; /* zero */
 };
 
 struct columba_row_changes {
@@ -138,7 +136,7 @@ struct columba_row_changes {
 
 /* Puts and deletes several rows of one partition atomically: each replica stores all changes or
  * none. It may be repeated with its stamp, like columba_row_put. It needs a service identity
- * (FORBIDDEN) and cluster format 23 (NOT_SUPPORTED). TOO_LARGE, INVALID, UNAVAILABLE, TIMEOUT. */
+ * (FORBIDDEN). TOO_LARGE, INVALID, UNAVAILABLE, TIMEOUT. */
 COLUMBA_API struct columba_future *columba_row_batch(struct columba_client *client,
                                                      const struct columba_row_changes *batch,
                                                      const struct columba_call *call);
@@ -232,7 +230,6 @@ struct columba_row {
     /* By rule, then by name; one for each element of a set. At least one. */
     const struct columba_row_column *columns;
     size_t column_count;
-    uint64_t reserved[2];
 };
 
 struct columba_row_page {
@@ -244,7 +241,6 @@ struct columba_row_page {
     const void *next; /* the next page's cursor; NULL: there is no more */
     size_t next_bytes;
     bool was_changed; /* by this call on a condition; else the row is what it met */
-    uint64_t reserved[2];
 };
 
 /* One row: a page of one, or of none if it has none of the columns. */
@@ -257,9 +253,6 @@ COLUMBA_API struct columba_future *columba_row_scan(struct columba_client *clien
                                                     const struct columba_call *call);
 /* Of one of these two, or of a call on a condition, that is done; NULL otherwise. */
 COLUMBA_API const struct columba_row_page *columba_future_rows(const struct columba_future *future);
-
-#define COLUMBA_ROW_SIZED_H
-#include "columba_sized.h"
 
 #ifdef __cplusplus
 }

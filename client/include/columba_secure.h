@@ -189,7 +189,6 @@ struct columba_attachment {
     uint64_t bytes;
     uint8_t hash[COLUMBA_MEDIA_HASH_BYTES]; /* BLAKE2b-256 of the file */
     enum columba_attachment_place place;    /* of its ciphertext */
-    uint64_t reserved[1];                   /* for later versions */
 };
 
 /* What a message's media_url says of its file, as its sender has written it: do not take the name
@@ -212,8 +211,7 @@ struct columba_endpoint {
     const char *url; /* "https://files.example.org/chat"; NULL: there is no endpoint */
     /* That header's value, "Bearer …"; NULL: none. With http:// the network can read it. */
     const char *authorization;
-    const char *ca_file;  /* PEM: who may certify the server; NULL: those that the system trusts */
-    uint64_t reserved[2]; /* for later versions */
+    const char *ca_file; /* PEM: who may certify the server; NULL: those that the system trusts */
 };
 
 struct columba_secure_upload {
@@ -234,7 +232,6 @@ struct columba_secure_file {
     const char *url;
     const char *path; /* where it was, or was saved */
     struct columba_attachment about;
-    uint64_t reserved[2]; /* for later versions */
 };
 
 /* Seals a file and puts it where its readers find it. Where that was broken off, the same call goes
@@ -306,8 +303,7 @@ COLUMBA_API struct columba_future *columba_secure_clear(struct columba_secure *s
  * with the user is told that there is a new device (COLUMBA_SESSION_DEVICES). */
 struct columba_secure_device {
     const char *name;
-    uint64_t since_ms;    /* as the device says that has let it in */
-    uint64_t reserved[2]; /* for later versions */
+    uint64_t since_ms; /* as the device says that has let it in */
 };
 
 struct columba_secure_user {
@@ -322,7 +318,6 @@ struct columba_secure_user {
     bool is_linked;   /* this device is one of its own user's */
     /* Why what the nodes show now is refused, and what was known before holds; "": it is not. */
     const char *problem;
-    uint64_t reserved[4]; /* for later versions */
 };
 
 /* What the user's devices say, now. `user` NULL: this device's own. INVALID (a name). */
@@ -351,7 +346,6 @@ struct columba_secure_group {
     /* Members who cannot read yet, because none of their devices is in the group; sorted. */
     const char *const *waiting;
     size_t waiting_count;
-    uint64_t reserved[2]; /* for later versions */
 };
 
 /* After all changes that the nodes show. NOT_ALLOWED: there is no group yet, or this device is not
@@ -381,7 +375,6 @@ struct columba_secure_refusals {
      * here five minutes after its next one. Several in a row count as one;
      * docs/how-to/encryption.md says which are not noticed. */
     uint64_t withheld;
-    uint64_t reserved[6]; /* for later versions */
 };
 
 /* Asks no node. INVALID (NULL), IO, CORRUPT. */
@@ -408,9 +401,8 @@ COLUMBA_API struct columba_future *columba_secure_unlink(struct columba_secure *
  * that was not told yet; it lives until the next call, which takes it as told. NULL: nothing. */
 struct columba_secure_notice {
     const char *user;
-    const char *text;     /* for people */
-    bool is_problem;      /* refused, and what was known before holds */
-    uint64_t reserved[2]; /* for later versions */
+    const char *text; /* for people */
+    bool is_problem;  /* refused, and what was known before holds */
 };
 COLUMBA_API const struct columba_secure_notice *columba_secure_next_notice(
     struct columba_secure *secure);
@@ -423,9 +415,6 @@ COLUMBA_API const struct columba_secure_notice *columba_secure_next_notice(
  * they have to compare digits before they believe it. */
 COLUMBA_API struct columba_future *columba_secure_reset(struct columba_secure *secure,
                                                         const struct columba_call *call);
-
-#define COLUMBA_SECURE_SIZED_H
-#include "columba_sized.h"
 
 #ifdef __cplusplus
 }

@@ -134,10 +134,9 @@ struct columba_membership {
     enum columba_membership_kind kind;
     const char *const *users; /* at most COLUMBA_MEMBERSHIP_USERS_MAX, without erased ones */
     size_t user_count;
-    size_t total;         /* users affected, named or not */
-    uint64_t version;     /* the conversation's membership_version after it */
-    uint32_t flags;       /* COLUMBA_MEMBERSHIP_RENAMES, _ENCRYPTS, _ERASES */
-    uint32_t reserved[1]; /* for later versions */
+    size_t total;     /* users affected, named or not */
+    uint64_t version; /* the conversation's membership_version after it */
+    uint32_t flags;   /* COLUMBA_MEMBERSHIP_RENAMES, _ENCRYPTS, _ERASES */
 };
 
 struct columba_session_event {
@@ -153,7 +152,6 @@ struct columba_session_event {
     struct columba_id change;
     /* Of MEMBERS, JOINED and LEFT: what changed, and for whom. NULL: not known. */
     const struct columba_membership *membership;
-    uint64_t reserved[1]; /* for later versions */
 };
 
 struct columba_session_page {
@@ -163,7 +161,6 @@ struct columba_session_page {
     bool is_complete;
     const void *cursor; /* where the device is with this page */
     size_t cursor_bytes;
-    uint64_t reserved[4]; /* for later versions */
 };
 
 /* The next events, as soon as there are some (or after a while none); confirms the page before. It
@@ -198,7 +195,6 @@ struct columba_presence {
      * not closed its session since. */
     bool is_online;
     uint64_t last_seen_ms; /* good to a minute; 0: never */
-    uint64_t reserved[2];  /* for later versions */
 };
 
 /* Anybody may ask. */
@@ -213,13 +209,11 @@ struct columba_device {
     const char *name;
     bool is_online; /* as columba_presence_get says */
     uint64_t last_seen_ms;
-    uint64_t reserved[2]; /* for later versions */
 };
 
 struct columba_device_list {
     const struct columba_device *devices;
-    size_t count;         /* at most COLUMBA_PAGE_MAX_ROWS */
-    uint64_t reserved[2]; /* for later versions */
+    size_t count; /* at most COLUMBA_PAGE_MAX_ROWS */
 };
 
 /* The devices for which the nodes keep what comes for the user: each that ever opened a session,
@@ -262,9 +256,6 @@ COLUMBA_API struct columba_future *columba_fetch_one(struct columba_client *clie
                                                      const struct columba_id *conversation,
                                                      const struct columba_id *message,
                                                      const struct columba_call *call);
-
-#define COLUMBA_SESSION_SIZED_H
-#include "columba_sized.h"
 
 #ifdef __cplusplus
 }

@@ -193,7 +193,6 @@ struct columba_store_status {
     uint32_t failed; /* those that were given up: columba_store_retry or _cancel them */
     /* Of the last thing that went wrong, until it goes well again; code OK: nothing. */
     struct columba_error_info error;
-    uint64_t reserved[4]; /* for later versions */
 };
 
 COLUMBA_API void columba_store_status_get(struct columba_store *store,
@@ -294,8 +293,7 @@ struct columba_story {
     const char *const *users; /* as in columba_membership */
     size_t user_count;
     size_t total;
-    const char *title;    /* of RENAMED; "": removed, or not known */
-    uint64_t reserved[4]; /* for later versions */
+    const char *title; /* of RENAMED; "": removed, or not known */
 };
 
 struct columba_stored_message {
@@ -314,7 +312,6 @@ struct columba_stored_message {
     struct columba_message message;
     bool is_moderated; /* it was deleted by a backend or an admin, and not by its sender */
     const struct columba_story *story; /* NULL: it is a message */
-    uint64_t reserved[2];              /* for later versions */
 };
 
 struct columba_stored_details {
@@ -322,7 +319,6 @@ struct columba_stored_details {
     const struct columba_attribute *fields;
     uint64_t membership_version;        /* grows when the members change; 0: not known */
     enum columba_encryption encryption; /* the highest setting that this device has seen */
-    uint64_t reserved[3];               /* for later versions */
 };
 
 struct columba_stored_conversation {
@@ -408,7 +404,6 @@ struct columba_list_change {
     enum columba_list_change_type type;
     uint32_t from;
     uint32_t to;
-    uint32_t reserved[3]; /* for later versions */
 };
 
 /* Brings the list up to date; *out_changes (which may be NULL) leads from what it was to what it
@@ -548,18 +543,14 @@ struct columba_archive_status {
     /* Of the last call, or of what the store did by itself: tell the user unless it is retryable.
      */
     struct columba_error_info error;
-    bool is_current;      /* the recovery key restores all that this device has, or is sent */
-    bool keeps_key;       /* columba_archive_key has it */
-    bool is_recovering;   /* it keeps a key that reads as much as the recovery key */
-    bool is_key_exposed;  /* a device was removed that may have kept the recovery key */
-    uint64_t reserved[3]; /* for later versions */
+    bool is_current;     /* the recovery key restores all that this device has, or is sent */
+    bool keeps_key;      /* columba_archive_key has it */
+    bool is_recovering;  /* it keeps a key that reads as much as the recovery key */
+    bool is_key_exposed; /* a device was removed that may have kept the recovery key */
 };
 
 COLUMBA_API void columba_archive_status_get(struct columba_store *store,
                                             struct columba_archive_status *out_status);
-
-#define COLUMBA_STORE_SIZED_H
-#include "columba_sized.h"
 
 #ifdef __cplusplus
 }

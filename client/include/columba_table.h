@@ -1,8 +1,8 @@
 /*
  * libcolumba_table: list, measure, truncate and drop the tables of rows (columba_row.h).
  *
- * These calls need a service or operator identity (FORBIDDEN) and cluster format 23
- * (NOT_SUPPORTED). They reject the tables that Columba itself uses (INVALID).
+ * These calls need a service or operator identity (FORBIDDEN). They reject the tables that Columba
+ * itself uses (INVALID).
  *
  * All but columba_partition_name take one bounded step through the keyspace. Pass NULL as the first
  * cursor, and then each result's `next`, until that is NULL. After an error, repeat the step.
@@ -24,9 +24,8 @@ extern "C" {
 
 struct columba_table_page {
     const char *const *tables;
-    size_t count;         /* may be 0 although more follow */
-    const char *next;     /* ASCII; NULL: this is the last page */
-    uint64_t reserved[2]; /* for later versions */
+    size_t count;     /* may be 0 although more follow */
+    const char *next; /* ASCII; NULL: this is the last page */
 };
 
 /* A page of the keyspace's tables, in no useful order: those with a row, and truncated ones. */
@@ -41,14 +40,12 @@ struct columba_partition {
     const void *key;   /* with a NUL behind it */
     size_t key_bytes;
     struct columba_id id; /* the `owner` of its records */
-    uint64_t reserved[2]; /* zero */
 };
 
 struct columba_partition_page {
     const struct columba_partition *partitions;
-    size_t count;         /* may be 0 although more follow */
-    const char *next;     /* ASCII; NULL: this is the last page */
-    uint64_t reserved[2]; /* for later versions */
+    size_t count;     /* may be 0 although more follow */
+    const char *next; /* ASCII; NULL: this is the last page */
 };
 
 /* A page of a table's partitions that have a row, in no useful order. With NULL for `table`, it
@@ -72,11 +69,10 @@ COLUMBA_API struct columba_future *columba_partition_name(struct columba_client 
 struct columba_table_summary {
     uint64_t partitions;
     uint64_t rows;
-    uint64_t bytes;       /* of one replica, before compression */
-    bool exists;          /* the table has been found */
-    bool is_estimate;     /* the totals are extrapolated from a sample of partitions */
-    const char *next;     /* ASCII; NULL: the totals are final */
-    uint64_t reserved[2]; /* for later versions */
+    uint64_t bytes;   /* of one replica, before compression */
+    bool exists;      /* the table has been found */
+    bool is_estimate; /* the totals are extrapolated from a sample of partitions */
+    const char *next; /* ASCII; NULL: the totals are final */
 };
 
 /* Counts a table, or with NULL the unnamed partitions. */
@@ -96,9 +92,6 @@ COLUMBA_API struct columba_future *columba_table_drop(struct columba_client *cli
 /* The result of these three, for as long as the future lives; otherwise NULL. */
 COLUMBA_API const struct columba_table_summary *columba_future_table_summary(
     const struct columba_future *future);
-
-#define COLUMBA_TABLE_SIZED_H
-#include "columba_sized.h"
 
 #ifdef __cplusplus
 }

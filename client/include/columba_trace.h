@@ -44,7 +44,6 @@ struct columba_trace_step {
     const char *consistency; /* of a stage: "QUORUM", "SERIAL", … */
     uint32_t needed;         /* replicas, for that level */
     enum columba_error_code code;
-    uint64_t reserved[2]; /* for later versions */
 };
 
 /* How much the coordinator of the final attempt has reported. */
@@ -53,7 +52,7 @@ enum columba_trace_detail {
     COLUMBA_TRACE_CUT = 2,        /* steps are missing: there were too many */
     COLUMBA_TRACE_RESTRICTED = 3, /* only DONE, because the identity is a user's */
     COLUMBA_TRACE_UNFINISHED = 4, /* steps, but no response */
-    /* Nothing: it is older than 0.6.0, or did not begin the request. */
+    /* Nothing: it did not begin the request. */
     COLUMBA_TRACE_CLIENT_ONLY = 5,
 };
 
@@ -69,7 +68,6 @@ struct columba_trace {
     bool was_repaired;                      /* as far as the steps show */
     const struct columba_trace_step *steps; /* in the order in which the client learnt of them */
     size_t step_count;
-    uint64_t reserved[4]; /* for later versions */
 };
 
 /* The trace lives until the callback returns. The callback runs inside columba_dispatch,

@@ -36,8 +36,6 @@
  *
  * Languages: C and C++ may include this; structs are filled in field by field there.
  *
- * Later versions: structs grow into their `reserved` words, which the caller leaves zero.
- *
  * Threads: an object and what was created from it belong to one thread at a time.
  *
  * Callbacks may look at the group that they are called for. A call there that would change it gets
@@ -76,7 +74,6 @@ struct mls_policy {
     bool refuses_outside_joins;
     /* Messages of ended epochs from senders who were removed since. */
     bool takes_removed_senders;
-    uint64_t reserved[4];
 };
 
 /* What a client runs in; wherever one is asked for, NULL is one of all defaults. It is copied; what
@@ -97,7 +94,6 @@ struct mls_environment {
      * or joins a group. NULL: all are accepted. */
     bool (*accepts)(void *context, const struct mls_credential_view *credential,
                     const struct mls_credential_view *old);
-    uint64_t reserved[4];
 };
 
 struct mls_event;
@@ -166,7 +162,6 @@ struct mls_storage {
      * call fails, and changes nothing. NULL: there are none. */
     bool (*attend)(struct mls_storage *storage, const struct mls_outcome *outcome);
     uint64_t writer; /* the library's: 0 at first */
-    uint64_t reserved[4];
 };
 
 /* Records whose keys begin with this byte or a later one are only read by `get`: where keys are in
@@ -207,7 +202,6 @@ struct mls_key_package_options {
                                     clock: for ever */
     bool last_resort;            /* may be used more than once, when no other is left */
     struct slice application_id; /* empty: none */
-    uint64_t reserved[4];
 };
 
 /* `options` may be NULL. LEAF_LIFETIME: longer than `lifetime_max_s` allows. */
@@ -258,7 +252,6 @@ struct mls_group_options {
     struct slice group_id;       /* empty: 32 random bytes */
     struct slice extensions;     /* the content of a list of extensions (13); empty: none */
     struct mls_storage *storage; /* NULL: none; else what was in it goes */
-    uint64_t reserved[4];
 };
 
 /* Section 11: a group of one, in epoch 0. `options` may be NULL. */
@@ -280,7 +273,6 @@ struct mls_join_options {
      * change of credential (`accepts`), members refuse it. NULL: none. */
     const uint32_t *replaced_leaf;
     struct slice authenticated_data;
-    uint64_t reserved[4];
 };
 
 /*
@@ -324,7 +316,6 @@ struct mls_party_view {
     enum mls_event_sender kind; /* 0: nobody */
     uint32_t index;             /* leaf, in the epoch of then */
     struct mls_credential_view credential;
-    uint64_t reserved[4];
 };
 /*
  * The identity that our next leaf is made with: by our commits with a path, and by update
@@ -406,7 +397,6 @@ struct mls_proposal_options {
     struct mls_reinit_options reinit;
     enum mls_coat coat;
     struct slice authenticated_data;
-    uint64_t reserved[4];
 };
 
 /* A proposal by itself (12.1); it is pending here too. REPLAYED: the same one is already. Else the
@@ -431,7 +421,6 @@ struct mls_proposal_view {
     struct slice psk_id; /* psk: external */
     struct slice extensions;
     struct mls_reinit_options reinit;
-    uint64_t reserved[4];
 };
 
 /* Steps over the pending proposals, in the order of their arrival: start with 0. False: no more. */
@@ -463,7 +452,6 @@ struct mls_commit_options {
     bool omit_tree;                          /* the welcome without the ratchet tree */
     enum mls_coat coat;
     struct slice authenticated_data;
-    uint64_t reserved[4];
 };
 
 /* Three parts of one change: to be accepted, or not, together. */
@@ -472,7 +460,6 @@ struct mls_commit_bundle {
     struct mls_buffer welcome;    /* empty where nobody was added */
     struct mls_buffer group_info; /* of the new epoch, with external_pub; without the tree where
                                      omit_tree */
-    uint64_t reserved[4];
 };
 void mls_commit_bundle_clear(struct mls_commit_bundle *bundle);
 
@@ -505,7 +492,6 @@ struct mls_staged_view {
     bool reinitialises;
     struct slice extensions; /* of the group then */
     size_t proposal_count;
-    uint64_t reserved[4];
 };
 /* NOTHING_STAGED. */
 enum mls_error MLS_MUST_CHECK mls_group_look_at_staged(const struct mls_group *group,
@@ -554,7 +540,6 @@ struct mls_event {
     bool removes_us;           /* commit */
     struct mls_buffer storage; /* what the slices view; mls_event_clear frees it */
     struct mls_buffer sender_storage;
-    uint64_t reserved[4];
 };
 void mls_event_clear(struct mls_event *event);
 
@@ -594,7 +579,6 @@ struct mls_message_view {
     enum mls_event_sender sender;    /* public */
     uint32_t sender_index;           /* public */
     uint32_t recipients;             /* welcome: how many */
-    uint64_t reserved[4];
 };
 /* MALFORMED, VERSION, WIRE_FORMAT. */
 enum mls_error MLS_MUST_CHECK mls_peek(struct slice message, struct mls_message_view *out);
@@ -607,7 +591,6 @@ struct mls_key_package_details {
     bool is_last_resort;
     uint8_t reference[MLS_HASH_MAX_BYTES]; /* KeyPackageRef (5.2) */
     size_t reference_size;
-    uint64_t reserved[4];
 };
 /* Verifies its signatures and keys too; whether the credential is true and the lifetime holds is
  * for the caller. */

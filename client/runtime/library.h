@@ -363,10 +363,7 @@ static inline bool call_is_begun(const struct columba_future *future)
     return future != NULL && !future->is_done;
 }
 /* As arguments_take (arguments.h). False, and the future is refused. */
-bool call_arguments_copy(struct columba_future *future, const void *given, void *out, size_t size,
-                         size_t first_bytes);
-#define call_arguments(future, given, out, size)                                                   \
-    call_arguments_copy(future, given, out, size, ARGUMENTS_FIRST_BYTES(out))
+bool call_arguments(struct columba_future *future, const void *given, void *out, size_t size);
 /* False, and the future is refused. */
 bool call_time(struct columba_future *future, uint64_t created_at_ms);
 /* False, and the future is refused, if it is no name. */
@@ -433,8 +430,9 @@ bool call_history_goes_on(struct part *part, const struct message_history *page)
 struct id call_id_beside(struct id id, int step);
 /* The exclusive bound of the messages that are no newer than `made_at_ms`; zero without one. */
 struct id call_id_bound(const struct columba_future *future);
-/* How large the struct is of which `call` is the first field, in this version of the library. */
-size_t call_options_bytes(const struct columba_call *call);
+/* Widens `call`, which may be NULL, to options for further calls. NULL, or why it is rejected. */
+const char *call_options_take(const struct columba_client *client, const struct columba_call *call,
+                              struct columba_call_as *out_options);
 
 /* A content's envelope and its body, sealed if there is a key. False: refused. */
 struct call_content {

@@ -17,8 +17,7 @@ static struct columba_erase_order order_of(struct call *call, unsigned subject, 
     const bool is_user = subject == COLUMBA__V1__ERASE_REQUEST__SUBJECT_USER;
     input_require(call, subject != 0, "set user or conversation");
     input_require(call, is_user || !with_messages, "with_messages: only for a user");
-    return (struct columba_erase_order){.size = sizeof(struct columba_erase_order),
-                                        .user = is_user ? name : NULL,
+    return (struct columba_erase_order){.user = is_user ? name : NULL,
                                         .conversation = is_user ? NULL : name,
                                         .with_messages = with_messages};
 }

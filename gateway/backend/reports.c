@@ -10,7 +10,6 @@ static struct columba_future *list_start(struct call *call, const void *input)
 {
     const Columba__V1__ListReportsRequest *request = input;
     const struct columba_reports_read read = {
-        .size = sizeof(read),
         .after = input_optional_id(call, "after", request->after),
         .id = input_optional_id(call, "id", request->id),
         .limit = request->limit,

@@ -107,7 +107,7 @@ static const struct columba_row_column *columns_read(struct call *call,
 static struct columba_row_condition condition_read(struct call *call,
                                                    const Columba__V1__Condition *given)
 {
-    struct columba_row_condition condition = {0};
+    struct columba_row_condition condition = {.allows_empty = true};
     call->is_conditional = given != NULL;
     if (given != NULL) {
         condition.presence = (enum columba_row_presence)given->presence;
@@ -128,7 +128,8 @@ static struct columba_row_write write_of(struct call *call, const char *table,
                                       .partition_bytes = partition.size,
                                       .row = row.data,
                                       .row_bytes = row.size,
-                                      .stamp = (uint64_t)stamp};
+                                      .stamp = (uint64_t)stamp,
+                                      .allows_empty = true};
 }
 
 static struct columba_future *put_start(struct call *call, const void *input)
@@ -231,7 +232,8 @@ static struct columba_row_range range_of(const char *table, struct slice partiti
                                       .from = start.data,
                                       .from_bytes = start.size,
                                       .to = end.data,
-                                      .to_bytes = end.size};
+                                      .to_bytes = end.size,
+                                      .allows_empty = true};
 }
 
 static struct columba_future *delete_range_start(struct call *call, const void *input)

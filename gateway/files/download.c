@@ -359,7 +359,7 @@ static void report_start(struct exchange *exchange)
         exchange_fail(exchange);
         return;
     }
-    const struct columba_reports_read read = {.size = sizeof(read), .id = &id};
+    const struct columba_reports_read read = {.id = &id};
     const struct columba_call service = {.timeout_ms = exchange->options.call.timeout_ms};
     exchange_await(exchange, columba_reports(exchange->gateway->config->client, &read, &service),
                    on_report);

@@ -169,7 +169,6 @@ static void step_begin(struct sweeper *sweeper)
     }
     sweeper->pass = pass_choose(part, sweeper->pass);
     const struct columba_sweep step = {
-        .size = sizeof(step),
         .bucket = sweeper->config.bucket,
         .since_ms = sweeper->pass == &part->full ? 0 : MAX(part->regular.swept_ms, 1),
         .position = sweeper->pass->position,

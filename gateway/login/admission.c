@@ -126,8 +126,7 @@ static void on_checked(struct columba_future *future, void *context)
 static struct columba_future *check_start(const struct gateway *gateway,
                                           const struct admission *admission)
 {
-    const struct columba_login login = {.size = sizeof(login),
-                                        .user = admission->claims.user,
+    const struct columba_login login = {.user = admission->claims.user,
                                         .device = admission->claims.device,
                                         .secret =
                                             *admission->secret != '\0' ? admission->secret : NULL,

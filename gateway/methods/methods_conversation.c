@@ -8,7 +8,6 @@ static struct columba_future *create_start(struct call *call, const void *input)
 {
     const Columba__V1__CreateConversationRequest *request = input;
     const struct columba_conversation_new create = {
-        .size = sizeof(create),
         .by = call->options.as_user,
         .name = request->conversation,
         .members = (const char *const *)request->members,
@@ -76,7 +75,6 @@ static struct columba_future *update_start(struct call *call, const void *input)
     const uint32_t retention_s =
         request->retention_seconds == 0 ? COLUMBA_RETENTION_FOREVER : request->retention_seconds;
     const struct columba_conversation_change change = {
-        .size = sizeof(change),
         .by = call->options.as_user,
         .conversation = request->conversation,
         .title = request->new_title_case != 0 ? request->title : NULL,
@@ -97,7 +95,6 @@ static struct columba_future *members_start(struct call *call, const void *input
 {
     const Columba__V1__ListMembersRequest *request = input;
     const struct columba_members_read read = {
-        .size = sizeof(read),
         .reader = call->options.as_user,
         .conversation = request->conversation,
         .after = input_optional_id(call, "after", request->after),
@@ -129,7 +126,6 @@ static struct columba_members_change change_of(const struct call *call, const ch
                                                char *const *members, size_t count)
 {
     return (struct columba_members_change){
-        .size = sizeof(struct columba_members_change),
         .by = call->options.as_user,
         .conversation = conversation,
         .members = (const char *const *)members,
@@ -183,7 +179,6 @@ static struct columba_future *bans_start(struct call *call, const void *input)
 {
     const Columba__V1__ListBansRequest *request = input;
     const struct columba_members_read read = {
-        .size = sizeof(read),
         .reader = call->options.as_user,
         .conversation = request->conversation,
         .after = input_optional_id(call, "after", request->after),

@@ -10,7 +10,6 @@ static struct columba_future *inbox_start(struct call *call, const void *input)
     input_require(call, has_cursor || request->cursor.len == 0,
                   "cursor: expected the `next` of a GetInbox response");
     const struct columba_inbox_read read = {
-        .size = sizeof(read),
         .user = call->claims.user,
         .cursor = has_cursor ? (const struct columba_inbox_cursor *)request->cursor.data : NULL,
         .limit = request->limit,
@@ -90,8 +89,8 @@ static uint32_t setting_read(const Columba__V1__UpdateInboxRequest *request,
 static struct columba_future *update_start(struct call *call, const void *input)
 {
     const Columba__V1__UpdateInboxRequest *request = input;
-    struct columba_inbox_choice choice = {
-        .size = sizeof(choice), .user = call->claims.user, .conversation = request->conversation};
+    struct columba_inbox_choice choice = {.user = call->claims.user,
+                                          .conversation = request->conversation};
     choice.set = setting_read(request, &choice);
     input_require(call, choice.set != 0,
                   "set one of archived, pinned, marked_unread, muted_until_ms, draft and accepted");

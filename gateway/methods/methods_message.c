@@ -56,7 +56,6 @@ static struct columba_future *send_start(struct call *call, const void *input)
     const struct columba_envelope envelope = envelope_read(call, request, mentions);
     const struct slice body = send_body(call, request);
     struct columba_message_send send = {
-        .size = sizeof(send),
         .from = call->claims.user,
         .body = body.data,
         .body_bytes = body.size,
@@ -92,7 +91,6 @@ static struct columba_future *edit_start(struct call *call, const void *input)
                                   ? slice_of_text(request->text)
                                   : slice_of(request->data.data, request->data.len);
     const struct columba_message_edit edit = {
-        .size = sizeof(edit),
         .from = call->claims.user,
         .conversation = request->conversation,
         .message = input_id(call, "message_id", request->message_id),
@@ -107,7 +105,6 @@ static struct columba_future *deletion_request(struct call *call, const char *co
                                                struct columba_id message, bool only_for_me)
 {
     const struct columba_message_delete deletion = {
-        .size = sizeof(deletion),
         .from = call->claims.user,
         .conversation = conversation,
         .message = message,
@@ -189,7 +186,6 @@ static struct columba_future *react_start(struct call *call, const void *input)
 {
     const Columba__V1__ReactRequest *request = input;
     const struct columba_message_react react = {
-        .size = sizeof(react),
         .from = call->claims.user,
         .conversation = request->conversation,
         .message = input_id(call, "message_id", request->message_id),
@@ -203,7 +199,6 @@ static struct columba_future *pin_start(struct call *call, const void *input)
 {
     const Columba__V1__PinRequest *request = input;
     const struct columba_message_pin pin = {
-        .size = sizeof(pin),
         .from = call->claims.user,
         .conversation = request->conversation,
         .message = input_id(call, "message_id", request->message_id),
@@ -217,7 +212,6 @@ static struct columba_future *report_start(struct call *call, const void *input)
 {
     const Columba__V1__ReportRequest *request = input;
     struct columba_report_new report = {
-        .size = sizeof(report),
         .from = call->claims.user,
         .conversation = request->conversation,
         .user = input_optional(request->user),
@@ -235,7 +229,6 @@ static struct columba_future *history_start(struct call *call, const void *input
 {
     const Columba__V1__GetHistoryRequest *request = input;
     const struct columba_history_read read = {
-        .size = sizeof(read),
         .conversation = request->conversation,
         .reader = call->options.as_user,
         .before = input_optional_id(call, "before", request->before),

@@ -7,7 +7,6 @@ static struct columba_future *update_start(struct call *call, const void *input)
 {
     const Columba__V1__UpdateProfileRequest *request = input;
     const struct columba_profile_change change = {
-        .size = sizeof(change),
         .user = *request->user != '\0' ? request->user : call->claims.user,
         .display_name = request->new_display_name_case != 0 ? request->display_name : NULL,
         .avatar = request->new_avatar_case != 0 ? request->avatar : NULL,

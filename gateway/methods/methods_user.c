@@ -78,7 +78,7 @@ static struct columba_future *contact_start(struct call *call, const void *input
 static struct columba_future *contacts_start(struct call *call, const void *input)
 {
     const Columba__V1__ListContactsRequest *request = input;
-    struct columba_contacts_read read = {.size = sizeof(read), .user = call->claims.user};
+    struct columba_contacts_read read = {.user = call->claims.user};
     if (*request->after != '\0') {
         read.after = input_id(call, "after", request->after);
     }

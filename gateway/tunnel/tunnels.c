@@ -124,8 +124,7 @@ static void device_check(struct tunnel *tunnel, const struct tunnel_login *login
     const uint64_t ttl_ms = gateway->config->tunnel.ttl_s * 1000;
     const uint64_t jwt_ms = claims->expires_ms > unix_ms ? claims->expires_ms - unix_ms : 1;
     const uint64_t lifetime_ms = jwt_ms < ttl_ms ? jwt_ms : ttl_ms;
-    const struct columba_login wish = {.size = sizeof(wish),
-                                       .user = claims->user,
+    const struct columba_login wish = {.user = claims->user,
                                        .device = text_or_null(claims->device),
                                        .jwt = login->jwt,
                                        .request = text_or_null(login->request),

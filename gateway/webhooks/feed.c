@@ -208,8 +208,7 @@ static void page_request(struct feed *feed)
     if (!feed_may_read(feed)) {
         return;
     }
-    const struct columba_records_read read = {.size = sizeof(read),
-                                              .position = json_string_value(feed->read.position),
+    const struct columba_records_read read = {.position = json_string_value(feed->read.position),
                                               .types = events_record_types(feed->context->types),
                                               .parts = feed->scope.parts,
                                               .part = feed->scope.part};

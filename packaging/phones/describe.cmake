@@ -1,13 +1,11 @@
 # cmake -DOUTPUT=FOLDER -P describe.cmake: tells `bundle` what the cross builds are made of. Writes
-# columba_sized.h, and one file for each list.
+# one file for each list.
 cmake_minimum_required(VERSION 3.25...4.4)
 get_filename_component(ROOT ${CMAKE_CURRENT_LIST_DIR}/../.. ABSOLUTE)
 set(SYSTEM phones)
 include(${ROOT}/client/platform/cross/parts.cmake)
 include(${ROOT}/client/platform/cross/dependencies/definitions.cmake)
-include(${ROOT}/client/package/sized.cmake)
 
-columba_sized_header(${ROOT}/client/include ${OUTPUT}/columba_sized.h)
 columba_files(files ${mls_folders} ${protocol_folders} ${client_folders})
 set(sqlite_definitions ${sqlite_all} ${sqlite_phones})
 set(sodium_definitions ${sodium_all} ${sodium_phones})

@@ -22,9 +22,6 @@ static const struct action {
 
 static const char *change_problem(const struct columba_row_change *change)
 {
-    if (change->reserved[0] != 0 || change->reserved[1] != 0) {
-        return "has reserved fields that are not zero";
-    }
     if ((size_t)change->action >= sizeof(actions) / sizeof(actions[0])) {
         return "has an unknown action";
     }

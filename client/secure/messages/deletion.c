@@ -100,8 +100,7 @@ static void deletion_ask(struct device *device, const struct answer *answer)
     (void)answer;
     device_ask(device,
                &(struct ask){.type = is_clearing(device) ? ASK_CLEAR_CHAT : ASK_DELETE,
-                             .of.deletion = {.size = sizeof(struct columba_message_delete),
-                                             .flags = COLUMBA_DELETE_UNSIGNED, /* signed above */
+                             .of.deletion = {.flags = COLUMBA_DELETE_UNSIGNED, /* signed above */
                                              .from = device->user,
                                              .conversation = task->conversation,
                                              .message = task->message,

@@ -49,8 +49,7 @@ static struct ask sealed_ask(struct device *device)
     }
     if (task->kind == TEXT_MESSAGE) {
         open->lifetime_s = content_lifetime(task->body);
-        ask.of.send = (struct columba_message_send){.size = sizeof(ask.of.send),
-                                                    .move_after_ms = task->move_after_ms,
+        ask.of.send = (struct columba_message_send){.move_after_ms = task->move_after_ms,
                                                     .from = device->user,
                                                     .to = task->conversation,
                                                     .body = sealed.data,

@@ -3,7 +3,6 @@
  * names of the results. A USER or DEVICE of "-" is NULL. With the verb `as`, the user changes;
  * `slipping-as` does that without the macro.
  */
-#undef COLUMBA_EXPLICIT_SIZES /* as an application is compiled */
 #include <columba.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,6 +1,5 @@
 /* trace-calls: columba_client_set_trace, against a cluster with ann in the conversation `garden`.
  */
-#undef COLUMBA_EXPLICIT_SIZES /* as an application is compiled */
 #include <columba_trace.h>
 #include <stdio.h>
 #include <string.h>

@@ -179,7 +179,8 @@ static enum tool_exit row_write_if(const struct row_tool *row,
             .has = has.columns,
             .has_count = has.count,
             .lacks = lacks.columns,
-            .lacks_count = lacks.count};
+            .lacks_count = lacks.count,
+            .allows_empty = true};
         result = row_changed(row, (is_put ? columba_row_put_if : columba_row_delete_if)(
                                       row->tool->client, write, &condition, NULL));
     }
@@ -215,7 +216,8 @@ static enum tool_exit row_write(struct row_tool *row, bool is_put)
                                                 .column_count = columns.count,
                                                 .replaces = row->options->replaces != 0,
                                                 .for_good = row->options->for_good != 0,
-                                                .stamp = stamp};
+                                                .stamp = stamp,
+                                                .allows_empty = true};
         if (has_condition(row->options)) {
             result = row_write_if(row, &write, is_put);
         } else if (is_put || row_removal_check(row->tool, &write, true)) {
@@ -255,6 +257,7 @@ static enum tool_exit range_delete(struct row_tool *row)
         range.from_bytes = from.size;
         range.to = to.data;
         range.to_bytes = to.size;
+        range.allows_empty = true;
         struct columba_future *future = columba_row_delete_range(row->tool->client, &range, NULL);
         bool is_done =
             tool_wait(row->tool, future, "removing rows in %s %s", row->table, row->partition_text);
@@ -404,6 +407,7 @@ static enum tool_exit row_scan(struct row_tool *row)
                                                 .from_bytes = from.size,
                                                 .to = to.data,
                                                 .to_bytes = to.size,
+                                                .allows_empty = true,
                                                 .cursor = cursor.data,
                                                 .cursor_bytes = cursor.size,
                                                 .backwards = options->is_backwards != 0,
