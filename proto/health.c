@@ -190,8 +190,6 @@ static void corruption_examine(const struct health *health, const json_t *info, 
     if (found_s > 0 && hours < HEALTH_CORRUPTION_HOURS) {
         health_report(health, HEALTH_corruption, "had corrupt data in %s %.1f hours ago",
                       directory_of(info), hours);
-    } else if (found_s <= 0 && number(info, "shell", "damage") > 0) { /* 0.2.0 reports no time */
-        health_report(health, HEALTH_corruption, "has read corrupt data");
     }
 }
 

@@ -115,9 +115,6 @@ static void failure_handle(struct erase_call *erase, const struct columba_error_
     const bool is_first = erase->nodes == NULL && !is_queue_request;
     if (error->code == COLUMBA_ERROR_NOT_SUPPORTED && is_first) {
         future_refuse(erase->future, ERR_FORBIDDEN, "erasing needs an operator identity");
-    } else if (error->code == COLUMBA_ERROR_INVALID && is_queue_request) {
-        future_refuse(erase->future, ERR_NOT_SUPPORTED,
-                      "background erasure needs cluster format 22: upgrade the nodes");
     } else if (error->code == COLUMBA_ERROR_NOT_FOUND && erase->cursor.task[0] != '\0') {
         /* A node forgets old tasks. The next call starts it again. */
         memset(erase->cursor.task, 0, TASK_ID_BYTES);

@@ -224,12 +224,6 @@ static void page_received(struct part *part, const struct message *answer)
         return;
     }
     const struct message_records *response = &answer->records;
-    if (part->request.message.records_read.parts != 0 && response->reached_ms == 0) {
-        future_refuse(future, ERR_NOT_SUPPORTED,
-                      "parts of the change stream need cluster format 22: "
-                      "run `columbactl upgrade finalize`");
-        return;
-    }
     struct columba_record_page page = {
         .reached_ms = response->reached_ms,
         .more = response->more,
@@ -254,15 +248,14 @@ static struct columba_future *page_request(struct columba_client *client,
     struct columba_future *future = call_begin(client, call, page_received);
     struct columba_records_read read;
     if (call_is_begun(future) && call_arguments(future, given, &read, sizeof(read))) {
-        struct message message = {
-            .type = MESSAGE_RECORDS_READ,
-            .records_read = {.types = read.types, /* an older node rejects types that it lacks */
-                             .limit = read.limit,
-                             .consistency = future->consistency,
-                             .is_stream = is_stream,
-                             .part = read.part,
-                             .parts = read.parts,
-                             .with_names = true}};
+        struct message message = {.type = MESSAGE_RECORDS_READ,
+                                  .records_read = {.types = read.types,
+                                                   .limit = read.limit,
+                                                   .consistency = future->consistency,
+                                                   .is_stream = is_stream,
+                                                   .part = read.part,
+                                                   .parts = read.parts,
+                                                   .with_names = true}};
         if (read.position == NULL ||
             position_decode(future, read.position, &message.records_read)) {
             future->first.request =

@@ -228,9 +228,8 @@ static void on_file_read(struct part *part, const struct message *answer)
                           : "only its uploader, or a member of a conversation that has the file, "
                             "may use it: upload it again");
     } else if (!referring->is_written && !referring->is_plain_message) {
-        future_refuse(future, ERR_NOT_SUPPORTED,
-                      "the node did not let this user refer to the file: act as that user, and "
-                      "upgrade every node to 0.4.0");
+        future_refuse(future, ERR_FORBIDDEN,
+                      "the node did not let this user refer to the file: act as that user");
     } else {
         referring->is_missing = is_closing;
         request_submit(future);

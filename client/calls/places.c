@@ -5,8 +5,6 @@
 #include "base/cursor.h"
 
 #define FORMAT 3u
-#define FORMAT_WITHOUT_OWNER 2u
-#define FORMAT_WITHOUT_CHANNELS 1u
 #define POSITION_BYTES (ID_BYTES + 8u + 8u + 4u + ID_BYTES)
 
 struct id places_owner(const struct id *user, const struct id *device)
@@ -42,8 +40,8 @@ bool places_decode(struct slice cursor, struct id owner, struct places *out_plac
     struct reader reader = reader_of(cursor);
     struct places places = {.count = 0};
     uint8_t format = reader_u8(&reader);
-    const struct id named = format == FORMAT ? reader_id(&reader) : owner;
-    if (format < FORMAT_WITHOUT_CHANNELS || format > FORMAT || !id_equal(&named, &owner)) {
+    const struct id named = reader_id(&reader);
+    if (format != FORMAT || !id_equal(&named, &owner)) {
         return false;
     }
     while (reader_left(&reader) > 0 && places.count < POSITIONS_MAX) {
@@ -52,9 +50,7 @@ bool places_decode(struct slice cursor, struct id owner, struct places *out_plac
         position->incarnation = reader_u64(&reader);
         position->sequence = reader_u64(&reader);
         position->skip = reader_u32(&reader);
-        if (format >= FORMAT_WITHOUT_OWNER) {
-            position->channel = reader_id(&reader);
-        }
+        position->channel = reader_id(&reader);
     }
     if (reader.failed || reader_left(&reader) > 0) {
         return false;

@@ -53,9 +53,7 @@ bool referrer_take(struct referrer *referrer, struct part *part, const struct me
 {
     referrer->state = REFERRER_LACKS;
     referrer->expires_ms = 0;
-    const bool has_no_profiles = referrer->reference.kind == REFERRER_PROFILE &&
-                                 part->request.error.code == ERR_NOT_SUPPORTED;
-    if (part->request.error.code == ERR_UNKNOWN_CONVERSATION || has_no_profiles) {
+    if (part->request.error.code == ERR_UNKNOWN_CONVERSATION) {
         return true;
     }
     if (!call_part_ok(part)) {

@@ -329,8 +329,6 @@ static void connection_welcome(struct client *client, struct connection *connect
         connection_break(client, connection, error, reason);
         return;
     }
-    connection->protocol_max =
-        welcome->protocol_max != 0 ? welcome->protocol_max : welcome->protocol;
     connection_move(connection, CONNECTION_READY);
     node_choose_entry(client, connection->node);
     connection->node->vote = (struct clock_vote){.is_cast = false};

@@ -126,7 +126,6 @@ struct connection {
     struct list sent;                 /* requests that wait for their answer */
     uint64_t due_ms; /* CONNECTING, HANDSHAKE: give up; IDLE and wanted: try; silent: ping */
     uint64_t heard_ms;
-    uint32_t protocol_max; /* the newest that the node knows */
     uint64_t silent_since_ms;
     uint64_t stalled_since_ms;
     uint64_t paged_ms;    /* when a long poll last brought events; 0: never */

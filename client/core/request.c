@@ -267,16 +267,6 @@ void request_route(struct client *client, struct client_request *request)
     struct connection *connection = routing_pick(client, request);
     if (connection != NULL && request->wait_for_connection) {
         request_succeed(client, request, NULL);
-    } else if (connection != NULL &&
-               FORMAT_OF_PROTOCOL(connection->protocol_max) < request_format(&request->message)) {
-        struct text reason = error_set(request, ERR_NOT_SUPPORTED);
-        text_add(&reason, "this needs nodes of version ");
-        const uint16_t format = request_format(&request->message);
-        text_add(&reason, format == PROFILES_SINCE ? "0.3.0"
-                          : format == TABLES_SINCE ? "0.6.0"
-                                                   : "0.5.0");
-        text_add(&reason, ": upgrade the cluster and finalize");
-        request_finish(client, request);
     } else if (connection != NULL) {
         request_queue(client, request, connection);
     } else {

@@ -9,7 +9,7 @@
 
 /* The `size` of a plain struct columba_call that the library makes for a step of its own work.
  * columba_options_require_call_as rejects only a program's plain calls. No struct has this size. */
-#define CALL_SIZE_INTERNAL ((size_t)1)
+#define CALL_SIZE_INTERNAL ((size_t)0x7FFFFFFF)
 
 /* Copies a program's arguments, a struct of `size` bytes. NULL, or why they are rejected. */
 const char *arguments_take(const void *given, void *out, size_t size);

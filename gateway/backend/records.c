@@ -75,21 +75,26 @@ static void conversations_fill(struct call *call, void *output)
     response->next = next_output(call);
 }
 
-/* A cursor is LISTING.PAGE.POSITION, or a position alone from a gateway before 0.4.0. Returns the
- * position, which never has a period. */
+/* A cursor is LISTING.PAGE.POSITION, and empty for the first page. Returns the position, or NULL if
+ * this is no cursor. */
 static const char *cursor_read(const char *cursor, struct listing_page *out_page)
 {
+    struct listing_page page = {.number = 0};
+    if (*cursor == '\0') {
+        randombytes_buf(&page.listing, sizeof(page.listing));
+        *out_page = page;
+        return cursor;
+    }
     char *end = NULL;
-    *out_page = (struct listing_page){.listing = strtoull(cursor, &end, 16)};
+    page.listing = strtoull(cursor, &end, 16);
     if (*end == '.') {
-        out_page->number = (uint32_t)strtoul(end + 1, &end, 16);
+        page.number = (uint32_t)strtoul(end + 1, &end, 16);
     }
-    if (*end == '.' && out_page->number > 0) {
-        return end + 1;
+    if (*end != '.' || page.number == 0) {
+        return NULL;
     }
-    *out_page = (struct listing_page){.number = 0};
-    randombytes_buf(&out_page->listing, sizeof(out_page->listing));
-    return cursor;
+    *out_page = page;
+    return end + 1;
 }
 
 static char *cursor_output(struct call *call, struct listing_page page)
@@ -110,7 +115,8 @@ static struct columba_future *users_start(struct call *call, const void *input)
     const Columba__V1__ListUsersRequest *request = input;
     struct listing_page page;
     const char *position = cursor_read(request->cursor, &page);
-    if (call_keep(call, &page, sizeof(page)) == NULL) {
+    input_require(call, position != NULL, "cursor: pass the `next` of the previous page");
+    if (position == NULL || call_keep(call, &page, sizeof(page)) == NULL) {
         return NULL;
     }
     return names_start(call, COLUMBA_RECORD_MEMBER, position);

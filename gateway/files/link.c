@@ -7,7 +7,8 @@
 #include "base/wall_clock.h"
 #include "gateway/methods/methods.h"
 
-/* Gateways before 0.4.0 have the key only in this compare-and-set value. */
+/* Gateways that find no row agree on a key here. Otherwise one could use its own key for a minute,
+ * although another's earlier write replaces it. */
 #define KEY_NAME "columba file link key"
 /* No user can reach this row, and exports omit it (proto/sharing.h). */
 #define KEY_ROW                                                                                    \

@@ -163,7 +163,6 @@ static void page_take(struct feed *feed, const struct columba_record_page *page)
     }
     feed->retry_ms = RETRY_FIRST_MS;
     feed->is_at_end = !page->more;
-    feed->is_divisible = page->reached_ms != 0;
     feed->is_looking_ahead = !page->more && !feed->is_looking_ahead && feed->backlog.held_bytes > 0;
     dispatcher_run(feed->context->dispatcher);
     if (page->more || feed->is_looking_ahead) {

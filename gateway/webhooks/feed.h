@@ -45,7 +45,6 @@ struct feed {
     bool is_at_end;    /* the last read has reached the end of the stream */
     bool was_outrun;   /* its owner has seen an event for it since the read began */
     bool is_stopping;  /* it reads no further page */
-    bool is_divisible; /* the last page came from a cluster whose stream has parts */
     bool lacks_memory; /* for an event of the current page */
 };
 

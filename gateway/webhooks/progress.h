@@ -13,8 +13,7 @@
 #include <jansson.h>
 #include <stdint.h>
 
-/* Of the compare-and-set values. In the first, one position stands for the whole stream. */
-#define PROGRESS_FORMAT_UNDIVIDED 1
+/* Of the compare-and-set values. A root of format 1 reads as one without an epoch. */
 #define PROGRESS_FORMAT 2
 
 /* Times are Unix milliseconds. */

@@ -20,41 +20,43 @@ struct webhooks {
     struct lease root;
     uint64_t epoch;         /* 0: the stream is undivided. Otherwise the root's revision then. */
     struct progress origin; /* the root's position; once divided, where the parts began */
-    struct feed *undivided; /* NULL: this gateway does not send the whole stream */
+    struct feed *starter;   /* of the root's holder, until the origin is ready */
     bool is_dividing;       /* while the root is written for that */
     struct part parts[WEBHOOK_PARTS];
 };
 
 /* ---- the root value ---- */
 
-static void undivided_stop(struct webhooks *webhooks)
+static void starter_stop(struct webhooks *webhooks)
 {
-    if (webhooks->undivided != NULL) {
-        progress_copy(&webhooks->origin, &webhooks->undivided->backlog.saved);
-        feed_destroy(webhooks->undivided);
-        webhooks->undivided = NULL;
+    if (webhooks->starter != NULL) {
+        progress_copy(&webhooks->origin, &webhooks->starter->backlog.saved);
+        feed_destroy(webhooks->starter);
+        webhooks->starter = NULL;
     }
+}
+
+static const struct progress *origin_of(const struct webhooks *webhooks)
+{
+    return webhooks->starter != NULL ? &webhooks->starter->backlog.saved : &webhooks->origin;
 }
 
 static void root_load(struct lease *lease, const json_t *json)
 {
     struct webhooks *webhooks = lease->context;
-    undivided_stop(webhooks);
+    starter_stop(webhooks);
     webhooks->epoch = lease_number(json, "epoch");
     progress_decode(&webhooks->origin, json);
 }
 
 static uint64_t caught_up_ms_of(const struct webhooks *webhooks)
 {
-    if (webhooks->undivided != NULL) {
-        return webhooks->undivided->backlog.saved.caught_up_ms;
-    }
     uint64_t caught_up_ms = UINT64_MAX;
     for (unsigned i = 0; i < WEBHOOK_PARTS; i++) {
         const struct part *part = &webhooks->parts[i];
         const bool has_begun = webhooks->epoch != 0 && part->epoch >= webhooks->epoch;
         const uint64_t of_part =
-            has_begun ? part_caught_up_ms(part) : webhooks->origin.caught_up_ms;
+            has_begun ? part_caught_up_ms(part) : origin_of(webhooks)->caught_up_ms;
         caught_up_ms = MIN(caught_up_ms, of_part);
     }
     return caught_up_ms;
@@ -64,12 +66,10 @@ static uint64_t caught_up_ms_of(const struct webhooks *webhooks)
 static json_t *root_save(struct lease *lease)
 {
     const struct webhooks *webhooks = lease->context;
-    struct progress progress =
-        webhooks->undivided != NULL ? webhooks->undivided->backlog.saved : webhooks->origin;
+    struct progress progress = *origin_of(webhooks);
     progress.caught_up_ms = caught_up_ms_of(webhooks);
     const uint64_t epoch = webhooks->is_dividing ? lease->revision + 1 : webhooks->epoch;
-    json_t *json = epoch == 0 ? json_pack("{s:i}", "format", PROGRESS_FORMAT_UNDIVIDED)
-                              : json_pack("{s:I}", "epoch", (json_int_t)epoch);
+    json_t *json = json_pack("{s:I}", "epoch", (json_int_t)epoch);
     if (json_object_update_new(json, progress_encode(&progress)) != 0) {
         json_decref(json);
         return NULL;
@@ -77,11 +77,11 @@ static json_t *root_save(struct lease *lease)
     return json;
 }
 
-/* A gap is reported first, because every part would report it again. */
-static bool may_divide(const struct feed *undivided)
+/* A stored gap is reported first, because every part would report it again. */
+static bool origin_is_ready(const struct webhooks *webhooks)
 {
-    const struct progress *saved = &undivided->backlog.saved;
-    return undivided->is_divisible && saved->position != NULL && saved->gap_from_ms == 0;
+    const struct progress *origin = origin_of(webhooks);
+    return origin->position != NULL && origin->gap_from_ms == 0;
 }
 
 /* Releasing the lease loads the value, so this gateway too learns the epoch only if it is stored.
@@ -89,7 +89,7 @@ static bool may_divide(const struct feed *undivided)
 static void stream_divide(struct webhooks *webhooks)
 {
     COLUMBA_ASSERT(webhooks->root.is_held && webhooks->root.future == NULL);
-    undivided_stop(webhooks);
+    starter_stop(webhooks);
     webhooks->is_dividing = true;
     (void)lease_release(&webhooks->root);
     webhooks->is_dividing = false;
@@ -98,19 +98,22 @@ static void stream_divide(struct webhooks *webhooks)
 static void root_tick(struct webhooks *webhooks)
 {
     struct lease *root = &webhooks->root;
-    if (webhooks->undivided != NULL && may_divide(webhooks->undivided) && root->future == NULL) {
+    if (webhooks->epoch == 0 && lease_is_current(root) && root->future == NULL &&
+        origin_is_ready(webhooks)) {
         stream_divide(webhooks);
         return;
     }
     lease_tick(root);
-    if (!lease_is_current(root)) {
-        undivided_stop(webhooks);
-    } else if (webhooks->epoch == 0 && webhooks->undivided == NULL) {
-        webhooks->undivided =
+    if (webhooks->epoch != 0 || !lease_is_current(root) || origin_is_ready(webhooks)) {
+        starter_stop(webhooks);
+        return;
+    }
+    if (webhooks->starter == NULL) {
+        webhooks->starter =
             feed_create(&webhooks->context, &(struct feed_scope){0}, &webhooks->origin);
     }
-    if (webhooks->undivided != NULL) {
-        feed_tick(webhooks->undivided);
+    if (webhooks->starter != NULL) {
+        feed_tick(webhooks->starter);
     }
 }
 
@@ -157,11 +160,6 @@ static void on_part_response(struct lease *lease)
 
 static unsigned parts_sent_count(const struct webhooks *webhooks)
 {
-    const struct feed *undivided = webhooks->undivided;
-    if (undivided != NULL) {
-        const bool is_final = undivided->backlog.saved.position != NULL && !may_divide(undivided);
-        return is_final ? WEBHOOK_PARTS : 0;
-    }
     unsigned count = 0;
     for (unsigned i = 0; i < WEBHOOK_PARTS; i++) {
         count += webhooks->parts[i].main != NULL;
@@ -245,7 +243,7 @@ bool webhooks_drain(struct webhooks *webhooks)
     }
     uv_timer_stop(&webhooks->timer);
     webhooks->is_draining = true;
-    undivided_stop(webhooks);
+    starter_stop(webhooks);
     bool has_handed_over = true;
     for (unsigned i = 0; i < WEBHOOK_PARTS; i++) {
         has_handed_over &= part_drain(&webhooks->parts[i]);
@@ -270,7 +268,7 @@ void webhooks_destroy(struct webhooks *webhooks)
     for (unsigned i = 0; i < WEBHOOK_PARTS; i++) {
         part_clear(&webhooks->parts[i]);
     }
-    undivided_stop(webhooks);
+    starter_stop(webhooks);
     progress_clear(&webhooks->origin);
     lease_clear(&webhooks->root);
     dispatcher_destroy(webhooks->context.dispatcher);

@@ -3,8 +3,7 @@
  *
  *   part (a lease) -> feed (reads pages) -> backlog (sorts) -> dispatcher (a queue a conversation)
  *
- * The root value says where the parts began. Until the cluster format allows parts, its holder
- * sends the whole stream, and saves the position as gateways of earlier releases read it.
+ * The root value says where the parts began. Its first holder finds that position.
  * docs/internals/design/records.md gives the reasons.
  */
 #ifndef COLUMBA_GATEWAY_WEBHOOKS_WEBHOOKS_H

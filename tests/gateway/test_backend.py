@@ -183,8 +183,6 @@ class Keyspace(Case):
             self.assertEqual(page.get("users"), lost.get("users"))
             users += page.get("users", [])
         self.assertEqual((len(users), len(set(users))), (603, 603))
-        position = cursors[1].rpartition(".")[2]  # all that a cursor of 0.3.0 has
-        self.assertTrue(server.call("ListUsers", url=self.url, cursor=position)["users"])
 
     def test_lists_and_records_match_the_command(self) -> None:
         for kind in "users", "conversations":

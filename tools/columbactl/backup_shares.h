@@ -6,7 +6,7 @@
 
 /*
  * Gives the name of a node that can collect the findings, which the caller frees, or NULL if no
- * node has verified a share. A node that is down, fails or has an older release is no failure,
+ * node has verified a share. A node that is down or fails is no failure,
  * because the second step reads what is left. False, which was said: no node responds, a task was
  * aborted or the wait expired.
  */

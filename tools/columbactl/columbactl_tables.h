@@ -1,6 +1,6 @@
 /*
  * How `columbactl` shows the nodes' answers to people, in the layouts an operator of Cassandra
- * knows from nodetool. Members that an answer lacks (an older node) come out as "?".
+ * knows from nodetool. Members that an answer lacks come out as "?".
  */
 #ifndef COLUMBA_CLIENT_TOOLS_COLUMBACTL_TABLES_H
 #define COLUMBA_CLIENT_TOOLS_COLUMBACTL_TABLES_H

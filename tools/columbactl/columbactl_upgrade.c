@@ -6,7 +6,6 @@
 #include <string.h>
 #include <time.h>
 
-#include "base/cluster_format.h"
 #include "tools/columbactl/columbactl_tables.h"
 
 #define FINALIZE_TIMEOUT_MS 60000u
@@ -56,11 +55,9 @@ static void upgrade_show(const json_t *answer)
 /* ---- asking ---- */
 
 /* NULL: it has failed, which is reported unless the caller takes the code. */
-static json_t *ask(struct tool *tool, const char *node, const char *command, const char *word,
-                   enum columba_error_code *out_code)
+static json_t *ask(struct tool *tool, const char *word, enum columba_error_code *out_code)
 {
-    struct columba_future *asked =
-        columba_admin(tool->client, node, command, &word, word != NULL, NULL);
+    struct columba_future *asked = columba_admin(tool->client, NULL, "upgrade", &word, 1, NULL);
     if (out_code != NULL) {
         *out_code = asked == NULL ? COLUMBA_ERROR_NO_MEMORY : columba_future_wait(asked);
     }
@@ -71,56 +68,13 @@ static json_t *ask(struct tool *tool, const char *node, const char *command, con
     return answer;
 }
 
-static bool is_up(const json_t *node)
-{
-    return strcmp(show_text(node, "state"), "up") == 0;
-}
-
-/* The answer that the nodes of the oldest release would give, if they knew the command. */
-static json_t *unstarted_report(const json_t *members)
-{
-    json_t *nodes = json_array();
-    for (size_t i = 0; i < json_array_size(members); i++) {
-        const json_t *member = json_array_get(members, i);
-        json_array_append_new(
-            nodes, json_pack("{s:s, s:b, s:O?, s:i, s:i, s:i}", "name", show_text(member, "name"),
-                             "up", is_up(member), "release", json_object_get(member, "version"),
-                             "supported_format", CLUSTER_FORMAT_MIN, "stored_format",
-                             CLUSTER_FORMAT_MIN, "active_format", CLUSTER_FORMAT_MIN));
-    }
-    return json_pack("{s:s, s:i, s:i, s:s, s:o}", "state", "not started", "active_format",
-                     CLUSTER_FORMAT_MIN, "target_format", CLUSTER_FORMAT_MAX, "next",
-                     "restart the nodes with columba " COLUMBA_VERSION ", one at a time", "nodes",
-                     nodes);
-}
-
-/* The first node that knows the command. Else one that failed for another reason, so that its error
- * is reported. NULL: all that are up run the oldest release. */
-static const char *node_choose(struct tool *tool, const json_t *members)
-{
-    const char *failed = NULL;
-    for (size_t i = 0; i < json_array_size(members); i++) {
-        const json_t *member = json_array_get(members, i);
-        const char *name = show_text(member, "name");
-        enum columba_error_code code = COLUMBA_ERROR_INVALID;
-        if (is_up(member)) {
-            json_decref(ask(tool, name, "upgrade", "status", &code));
-        }
-        if (code == COLUMBA_ERROR_OK) {
-            return name;
-        }
-        failed = code == COLUMBA_ERROR_INVALID ? failed : name;
-    }
-    return failed;
-}
-
 static bool is_done(const json_t *report)
 {
     return strcmp(show_text(report, "state"), "done") == 0;
 }
 
 /* Takes the report, and gives the last one. */
-static json_t *finalize_follow(struct tool *tool, const char *node, json_t *report)
+static json_t *finalize_follow(struct tool *tool, json_t *report)
 {
     const struct timespec pause = {.tv_nsec = ASK_INTERVAL_MS * 1000000L};
     const time_t until = time(NULL) + (time_t)((tool->timeout_ms + 999) / 1000);
@@ -130,7 +84,7 @@ static json_t *finalize_follow(struct tool *tool, const char *node, json_t *repo
     while (!is_done(report) && time(NULL) < until) {
         nanosleep(&pause, NULL);
         enum columba_error_code ignored; /* the node may be restarting */
-        json_t *newer = ask(tool, node, "upgrade", "status", &ignored);
+        json_t *newer = ask(tool, "status", &ignored);
         if (newer != NULL) {
             json_decref(report);
             report = newer;
@@ -163,23 +117,6 @@ static void older_release_note(json_t *report)
     }
 }
 
-static json_t *report_get(struct tool *tool, const json_t *members, bool finalizes)
-{
-    const char *node = node_choose(tool, members);
-    if (node == NULL && finalizes) {
-        tool_say(
-            tool,
-            "the upgrade cannot be finalized yet: restart the nodes with columba " COLUMBA_VERSION
-            ", one at a time");
-        return NULL;
-    }
-    if (node == NULL) {
-        return unstarted_report(members);
-    }
-    json_t *report = ask(tool, node, "upgrade", tool->arguments[0], NULL);
-    return report != NULL && finalizes ? finalize_follow(tool, node, report) : report;
-}
-
 enum tool_exit upgrade_command(struct tool *tool, int argc, const char **argv)
 {
     const struct poptOption options[] = {POPT_TABLEEND};
@@ -199,9 +136,10 @@ enum tool_exit upgrade_command(struct tool *tool, int argc, const char **argv)
     if (!tool_connect(tool, &result)) {
         return result;
     }
-    json_t *status = ask(tool, NULL, "status", NULL, NULL);
-    json_t *report =
-        status == NULL ? NULL : report_get(tool, json_object_get(status, "nodes"), finalizes);
+    json_t *report = ask(tool, tool->arguments[0], NULL);
+    if (report != NULL && finalizes) {
+        report = finalize_follow(tool, report);
+    }
     if (report != NULL) {
         older_release_note(report);
     }
@@ -212,6 +150,5 @@ enum tool_exit upgrade_command(struct tool *tool, int argc, const char **argv)
         is_good = show_answer(tool, upgrade_show, report) && is_good;
     }
     json_decref(report);
-    json_decref(status);
     return is_good ? TOOL_DONE : TOOL_FAILED;
 }

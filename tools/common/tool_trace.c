@@ -40,9 +40,8 @@ static const struct wording details[] = {
     [COLUMBA_TRACE_RESTRICTED] = {"restricted",
                                   "replicas and repairs are shown only to a service or operator"},
     [COLUMBA_TRACE_UNFINISHED] = {"unfinished", "the coordinator did not respond"},
-    [COLUMBA_TRACE_CLIENT_ONLY] = {"client_only",
-                                   "only the client's steps are known: the node is older than "
-                                   "0.6.0, or did not begin the request"},
+    [COLUMBA_TRACE_CLIENT_ONLY] =
+        {"client_only", "only the client's steps are known: the node did not begin the request"},
 };
 
 /* The library may be newer than this program. */

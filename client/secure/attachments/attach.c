@@ -96,10 +96,10 @@ static void endpoint_took(void *user, const struct columba_error_info *error, st
 static void chunk_put(struct transfer *transfer, size_t size)
 {
     const struct piece_write piece = {.chunk = transfer->chunk,
-                                      .nonce = transfer->is_in_ledger ? transfer->nonce : NULL,
+                                      .nonce = transfer->nonce,
                                       .sealed = slice_of(transfer->seal, size),
                                       .lifetime_s = transfer->lifetime_s};
-    if (!transfer->is_in_ledger || claim_is_fresh(transfer->future, &transfer->entry)) {
+    if (claim_is_fresh(transfer->future, &transfer->entry)) {
         transfer_ask(transfer,
                      piece_row_put(transfer->secure->client, &transfer->attachment, &piece, NULL),
                      chunk_stored);
@@ -202,7 +202,7 @@ static void rows_told(struct columba_future *asked, void *user)
     if (asked->client != NULL && is_online(asked, transfer, attach_step)) {
         const struct columba_row_page *page = columba_future_rows(asked);
         bool is_there = page->row_count > 0 && page->rows[0].row_bytes == CHUNK_ROW_BYTES &&
-                        (row_column(page->rows, "nonce") != NULL) == transfer->is_in_ledger;
+                        row_column(page->rows, "nonce") != NULL;
         transfer->there =
             is_there ? bytes_get_u32_be((const uint8_t *)page->rows[0].row + ID_BYTES) + 1 : 0;
         transfer_next(transfer, attach_step);
@@ -230,12 +230,8 @@ static void rows_ask(struct transfer *transfer)
 static void space_claimed(struct columba_future *asked, void *user)
 {
     struct transfer *transfer = user;
-    if (asked->client != NULL) {
-        transfer->is_in_ledger = asked->error.code != COLUMBA_ERROR_FORBIDDEN;
-        transfer->asking = NULL;
-        if (!transfer->is_in_ledger || is_online(asked, transfer, attach_step)) {
-            transfer_next(transfer, transfer->is_resumed ? rows_ask : attach_step);
-        }
+    if (asked->client != NULL && is_online(asked, transfer, attach_step)) {
+        transfer_next(transfer, transfer->is_resumed ? rows_ask : attach_step);
     }
     columba_future_destroy(asked);
 }

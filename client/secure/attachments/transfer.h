@@ -26,7 +26,6 @@ struct transfer {
     uint32_t lifetime_s;
     uint32_t own_lifetime_s;   /* the caller's, which keeps even a file that is never sent */
     struct ledger_entry entry; /* of an upload to the nodes */
-    bool is_in_ledger;         /* nodes before 0.4.0 let no device into it */
     bool is_resumed;
     bool may_defer;
     bool is_from_cache;                /* it was deferred before */

@@ -154,9 +154,7 @@ static void page_over(struct columba_future *future, void *user)
     if (is_gone) {
         return;
     }
-    if (code == COLUMBA_ERROR_NOT_SUPPORTED && !id_is_zero(&loader->want.thread)) {
-        loader->fetched_from = (struct id){{0}}; /* an older cluster has no index of threads */
-    } else if (code != COLUMBA_ERROR_OK) {
+    if (code != COLUMBA_ERROR_OK) {
         retry_later(&loader->retry);
         store_changed(store); /* the list is not loading any more */
         return;

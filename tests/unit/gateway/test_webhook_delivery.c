@@ -319,10 +319,9 @@ static void undivided_value_set(unsigned holder)
     value_set(ROOT, text);
 }
 
-static void the_position_of_an_earlier_release_is_continued_and_stays_readable_for_it(void **state)
+static void a_stored_position_of_format_1_is_continued(void **state)
 {
     (void)state;
-    world.has_old_format = true;
     world_write(BUSY);
     busy->accepted = 1;
     for (unsigned i = 0; i < 20; i++) {
@@ -336,16 +335,6 @@ static void the_position_of_an_earlier_release_is_continued_and_stays_readable_f
     assert_int_equal(world.calls, 0);
     undivided_value_set(0);
     delivery_await(3 * SECOND_MS);
-    gateway_stop(0);
-    assert_int_equal(lease_number(value_get(ROOT), "format"), 1);
-    assert_string_equal(json_string_value(json_object_get(value_get(ROOT), "position")), "21");
-
-    for (unsigned i = 0; i < 20; i++) {
-        world_write(i);
-    }
-    world.has_old_format = false;
-    sender_start();
-    delivery_await(SECOND_MS);
     assert_int_equal(lease_number(value_get(ROOT), "format"), 2);
     assert_int_equal(world.repeats, 0);
 }
@@ -482,7 +471,7 @@ int main(void)
         TEST(by_default_all_gateways_together_make_sixteen_calls_at_once),
         TEST(a_gateway_that_wakes_without_the_root_leaves_all_parts_to_its_holder),
         TEST(a_gateway_that_cannot_renew_its_leases_stops_sending),
-        TEST(the_position_of_an_earlier_release_is_continued_and_stays_readable_for_it),
+        TEST(a_stored_position_of_format_1_is_continued),
         TEST(removing_the_root_value_restarts_every_part_from_the_present),
         TEST(a_value_of_a_later_release_is_left_alone),
         TEST(a_gap_survives_handovers_and_a_second_gap_until_it_is_delivered),

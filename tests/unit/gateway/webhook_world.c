@@ -203,9 +203,7 @@ static void page_fill(struct columba_future *future, const struct columba_record
     page->position = future->position;
     page->more = end < readable_end;
     page->nodes_unread = world.nodes_unread;
-    if (!world.has_old_format) {
-        page->reached_ms = START_MS + (page->more ? world.log[end].logged_ms : world.now_ms);
-    }
+    page->reached_ms = START_MS + (page->more ? world.log[end].logged_ms : world.now_ms);
     if (world.has_late_entry && page->count > 0) {
         world.has_late_entry = false;
         world.log_end++;
@@ -220,7 +218,6 @@ struct columba_future *columba_changes(struct columba_client *client,
     struct columba_future *future = future_create(client);
     const unsigned from =
         read->position == NULL ? world.log_end : (unsigned)strtoul(read->position, NULL, 10);
-    assert_false(world.has_old_format && read->parts != 0);
     world.pages++;
     if (from < world.log_floor) {
         future->error.code = COLUMBA_ERROR_POSITION_EXPIRED;

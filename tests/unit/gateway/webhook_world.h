@@ -52,7 +52,6 @@ struct world {
     unsigned log_end;
     unsigned log_floor;  /* positions below it have expired */
     bool has_late_entry; /* log[log_end] appears just after the next page that has records */
-    bool has_old_format;
     bool is_unavailable;
     unsigned nodes_unread;
     bool is_log_hidden; /* only an unread node has the entries */

@@ -626,7 +626,6 @@ static void doctor_names_each_fault_and_fails_unless_it_is_advice(void **state)
         {",`engine`:{`commit_median_us`:310000}", "commits take 310 ms"},
         {",`node`:{`clock_wrong`:true,`clock_offset_ms`:9000}", "critical  a rejects clients"},
         {",`node`:{`clock_offset_ms`:-2000}", "off by -2.0 s"},
-        {",`shell`:{`damage`:1}", "corrupt data"},
         {",`shell`:{`certificate_expiry`:1}", "certificate that expires"},
         {",`counters`:{`hints`:20000}", "20000 hints"},
         {",`risk`:{`repair_age_ms`:259200000}", "unrepaired for 3.0 days"},

@@ -365,85 +365,22 @@ static void times_and_limits_are_checked(void **state)
     end();
 }
 
-/* A program built for a later version: what it does not use of that is no hindrance. */
-static void arguments_of_a_later_version_are_taken_or_refused(void **state)
+static void the_size_of_arguments_is_zero_or_their_own(void **state)
 {
     (void)state;
-    struct later {
-        struct columba_message_send send;
-        uint64_t new_field;
-    } later = {.send = {.size = sizeof(later), .from = "alice", .to = "garden"}};
+    struct columba_message_send send = {.from = "alice", .to = "garden"};
+    const size_t wrong[] = {1, offsetof(struct columba_message_send, move_after_ms),
+                            sizeof(send) + sizeof(uint64_t), SIZE_MAX};
     begin(FAKE_WELL, NULL);
-    assert_int_equal(finish(columba_send(client, &later.send, NULL)), COLUMBA_ERROR_OK);
-    later.new_field = 1;
-    refused_as_invalid(columba_send(client, &later.send, NULL));
-    later.send.size = 1;
-    refused_as_invalid(columba_send(client, &later.send, NULL));
-    later.send.size = SIZE_MAX;
-    refused_as_invalid(columba_send(client, &later.send, NULL));
-    static union {
-        struct columba_call call;
-        uint8_t bytes[4097];
-    } never_set = {.call.size = 4097};
-    refused_as_invalid(columba_connect(client, &never_set.call));
-    later.send.size = sizeof(later.send);
-    assert_int_equal(finish(columba_send(client, &later.send, NULL)), COLUMBA_ERROR_OK);
-    struct columba_import_message import = {
-        .id = columba_message_id_make(5, 5, "alice"), .from = "alice", .reserved = {1}};
-    refused_as_invalid(columba_history_import(client, "garden", &import, 1, NULL));
-    end();
-}
-
-static void what_lies_behind_the_arguments_of_an_earlier_version_is_not_read(void **state)
-{
-    (void)state;
-    struct columba_history_read read = {
-        .conversation = "garden", .oldest_first = true, .only_pinned = true};
-    begin(FAKE_WELL, NULL);
-    refused_as_invalid(columba_history(client, &read, NULL));
-    read.size = offsetof(struct columba_history_read, only_pinned);
-    assert_int_equal(finish(columba_history(client, &read, NULL)), COLUMBA_ERROR_OK);
-    end();
-}
-
-/* Another version's structs are shorter, or longer and zero where this one knows of nothing. */
-static void a_program_of_another_version_opens_what_it_did(void **state)
-{
-    (void)state;
-    char folder[] = "/tmp/columba-arguments-XXXXXX", path[64];
-    assert_non_null(mkdtemp(folder));
-    snprintf(path, sizeof(path), "%s/alice", folder);
-    struct {
-        struct columba_session_new open;
-        uint64_t new_field;
-    } session = {.open = {.user = "alice", .device = "phone"}};
-    struct {
-        struct columba_store_new open;
-        uint64_t new_field;
-    } kept = {.open = {.path = path, .user = "alice", .device = "laptop"}};
-    const size_t session_sizes[] = {offsetof(struct columba_session_new, cursor), sizeof(session)};
-    const size_t store_sizes[] = {offsetof(struct columba_store_new, keep_days), sizeof(kept)};
-    begin(FAKE_WELL, NULL);
-    for (unsigned i = 0; i < 2; i++) {
-        session.open.size = session_sizes[i];
-        struct columba_session *opened = columba_session_open(client, &session.open, NULL);
-        assert_non_null(opened);
-        columba_session_destroy(opened);
-        kept.open.size = store_sizes[i];
-        struct columba_store *store = columba_store_open(client, &kept.open, NULL);
-        assert_non_null(store);
-        columba_store_close(store);
+    assert_int_equal(finish(columba_send(client, &send, NULL)), COLUMBA_ERROR_OK);
+    send.size = sizeof(send);
+    assert_int_equal(finish(columba_send(client, &send, NULL)), COLUMBA_ERROR_OK);
+    for (size_t i = 0; i < sizeof(wrong) / sizeof(wrong[0]); i++) {
+        send.size = wrong[i];
+        refused_as_invalid(columba_send(client, &send, NULL));
+        refused_as_invalid(columba_connect(client, &(struct columba_call){.size = wrong[i]}));
     }
-    session.new_field = kept.new_field = 1;
-    assert_null(columba_session_open(client, &session.open, NULL));
-    assert_null(columba_store_open(client, &kept.open, NULL));
     end();
-    static const char *const files[] = {"", "-wal", "-shm", "-lock"};
-    for (unsigned i = 0; i < 4; i++) {
-        snprintf(path, sizeof(path), "%s/alice%s", folder, files[i]);
-        unlink(path);
-    }
-    assert_int_equal(rmdir(folder), 0);
 }
 
 static void the_version_is_a_number_too(void **state)
@@ -560,11 +497,6 @@ static void what_is_missing_is_refused_unless_there_is_none_of_it(void **state)
             invalid);
         is_the_limit(count, columba_admin(client, NULL, "info", NULL, count, NULL), invalid);
     }
-    ends(columba_inbox_import(client,
-                              &(struct columba_import_inbox){
-                                  .user = "alice", .conversation = "garden", .reserved = {0, 1}},
-                              1, NULL),
-         invalid, "reserved");
     assert_false(columba_event_next(client, NULL));
     columba_id_to_text(&id, NULL);
     end();
@@ -721,9 +653,7 @@ int main(void)
         cmocka_unit_test(what_is_asked_of_nothing_is_nothing),
         cmocka_unit_test(options_take_no_null),
         cmocka_unit_test(times_and_limits_are_checked),
-        cmocka_unit_test(arguments_of_a_later_version_are_taken_or_refused),
-        cmocka_unit_test(what_lies_behind_the_arguments_of_an_earlier_version_is_not_read),
-        cmocka_unit_test(a_program_of_another_version_opens_what_it_did),
+        cmocka_unit_test(the_size_of_arguments_is_zero_or_their_own),
         cmocka_unit_test(the_version_is_a_number_too),
         cmocka_unit_test(what_is_at_its_limit_is_taken_and_one_more_is_not),
         cmocka_unit_test(what_is_missing_is_refused_unless_there_is_none_of_it),

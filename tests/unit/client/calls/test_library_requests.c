@@ -462,11 +462,8 @@ static struct columba_future *woken(struct columba_future *future)
 static void the_first_mistake_in_a_message_is_told(void **state)
 {
     (void)state;
-    struct columba_envelope envelope = {.reply_to = {{1}},
-                                        .mention_count = 65,
-                                        .lifetime_s = UINT32_MAX,
-                                        .media_hash = key_one,
-                                        .reserved = {[3] = 1}};
+    struct columba_envelope envelope = {
+        .reply_to = {{1}}, .mention_count = 65, .lifetime_s = UINT32_MAX, .media_hash = key_one};
     struct columba_message_send send = {.to = "",
                                         .to_user = "",
                                         .body_bytes = 65473,
@@ -489,8 +486,7 @@ static void the_first_mistake_in_a_message_is_told(void **state)
     THEN(envelope.mention_count = 0, INVALID, "size or hash needs a media URL");
     THEN(envelope.media_hash = NULL, INVALID,
          "a TTL of 4294967295 s is above the limit of 316224000");
-    THEN(envelope.lifetime_s = 0, INVALID, "an envelope's reserved fields are not zero");
-    THEN(envelope.reserved[3] = 0, INVALID, "the id of the message replied to");
+    THEN(envelope.lifetime_s = 0, INVALID, "the id of the message replied to");
     THEN(envelope.reply_to = OLD, INVALID, "the message id is not a version 7 UUID");
 #undef ATTEMPT
     struct columba_message_edit edit = {.change = GIVEN(id, {1}), .envelope = &envelope};
@@ -589,7 +585,7 @@ static void the_first_mistake_about_a_conversation_or_user_is_told(void **state)
     REFUSED(CALL(fetch_one, &id, &none), INVALID, "message id is missing");
     REFUSED(CALL(admin, NULL, "say", LIST(char *const, "a", NULL), 2), INVALID, "argument 2 of");
     REFUSED(CALL(admin, "node2", "say", NULL, 0), NOT_FOUND, "the cluster has no node node2");
-    REFUSED(columba_connect(client, GIVEN(call, .size = 1)), INVALID, "does not know");
+    REFUSED(columba_connect(client, GIVEN(call, .size = 1)), INVALID, "a wrong `size`");
     REFUSED(columba_connect(client, GIVEN(call, .consistency = (int)CONSISTENCY_SERIAL)), INVALID,
             "there is no consistency level 8");
     ends(columba_connect(NULL, NULL), COLUMBA_ERROR_INVALID, "the client is NULL");
@@ -599,19 +595,17 @@ static void an_import_is_counted_as_the_header_says(void **state)
 {
     (void)state;
     static struct columba_import_message messages[13];
-    struct columba_import_inbox row = {.reserved = {1}};
+    struct columba_import_inbox row = {0};
     for (size_t i = 0; i < 13; i++) {
         messages[i] = (struct columba_import_message){.from = "alice", .body_bytes = 60000};
     }
     messages[1].envelope = GIVEN(envelope, .lifetime_s = 1);
     messages[2].media_url = "url";
     messages[0].from = NULL;
-    messages[0].reserved[0] = 1;
     messages[0].body_bytes = 786432 + 1 - 12 * (60000 + 5 + 160) - 1280 - 3;
 #define ATTEMPT CALL(history_import, "garden", messages, 13)
     REFUSED(ATTEMPT, TOO_LARGE, "13 messages of 786433 bytes together");
-    THEN(messages[0].body_bytes--, INVALID, "reserved field is not zero");
-    THEN(messages[0].reserved[0] = 0, INVALID, "a message id is not a version 7 UUID");
+    THEN(messages[0].body_bytes--, INVALID, "a message id is not a version 7 UUID");
     THEN_NO(messages[0].id = OLD, "sender");
 #undef ATTEMPT
     NO("conversation", CALL(history_import, NULL, messages, 0));
@@ -631,8 +625,7 @@ static void an_import_is_counted_as_the_header_says(void **state)
     REFUSED(CALL(inbox_import, &row, 0), INVALID, "1 to 1000 inbox rows");
     REFUSED(CALL(inbox_import, &row, 1001), TOO_LARGE, "1 to 1000 inbox rows");
 #define ATTEMPT CALL(inbox_import, &row, 1)
-    REFUSED(ATTEMPT, INVALID, "reserved fields are not zero");
-    THEN_NO(row.reserved[0] = 0, "user");
+    NO("user", ATTEMPT);
     THEN_NO(row.user = "bob", "conversation");
 #undef ATTEMPT
 }
@@ -640,8 +633,8 @@ static void an_import_is_counted_as_the_header_says(void **state)
 static void the_first_mistake_about_a_row_is_told(void **state)
 {
     (void)state;
-    struct columba_row_column two[] = {
-        {.name = "b"}, {.value_bytes = 65537, .rule = COLUMBA_RULE_SET, .reserved = {0, 1}}};
+    struct columba_row_column two[] = {{.name = "b"},
+                                       {.value_bytes = 65537, .rule = COLUMBA_RULE_SET}};
     struct columba_row_write write = {
         .column_count = 2, .replaces = true, .for_good = true, .stamp = LARGE(7)};
     struct columba_row_condition condition = {.presence = 3, .has_count = 3, .lacks_count = 4};
@@ -657,8 +650,7 @@ static void the_first_mistake_about_a_row_is_told(void **state)
     THEN(two[1].name = letters(64), TOO_LARGE, "its element has 65537 bytes, and the limit is 128");
     THEN(two[1].rule = COLUMBA_RULE_FIRST, TOO_LARGE,
          "value has 65537 bytes, and the limit is 65536");
-    THEN(two[1].value_bytes = 0, INVALID, "has reserved fields");
-    THEN(two[1].reserved[1] = 0, INVALID, "remove the whole row permanently");
+    THEN(two[1].value_bytes = 0, INVALID, "remove the whole row permanently");
     THEN(two[1] = two[0], INVALID, "column b is given twice");
     THEN(write.column_count = 1, INVALID, "`replaces` applies only to a put");
     THEN(write.replaces = false, INVALID, "a permanent removal covers the whole row");

@@ -168,8 +168,6 @@ static void columns_have_limits(void **state)
     assert_int_equal(put_column(&given), COLUMBA_ERROR_INVALID);
     given = (struct columba_row_column){.name = "x", .lifetime_s = COLUMBA_LIFETIME_MAX_S + 1};
     assert_int_equal(put_column(&given), COLUMBA_ERROR_INVALID);
-    given = (struct columba_row_column){.name = "x", .reserved = {1}};
-    assert_int_equal(put_column(&given), COLUMBA_ERROR_INVALID);
     given = (struct columba_row_column){.name = "x", .value_bytes = 1};
     assert_int_equal(put_column(&given), COLUMBA_ERROR_INVALID);
     end();
@@ -377,8 +375,6 @@ static void a_bound_without_its_length_removes_nothing(void **state)
     assert_int_equal(finish(columba_row_delete_range(client, &range, NULL)), COLUMBA_ERROR_OK);
     range.to = "c";
     ends(columba_row_delete_range(client, &range, NULL), COLUMBA_ERROR_INVALID, "`to`");
-    range.size = 0;
-    ends(columba_row_delete_range(client, &range, NULL), COLUMBA_ERROR_INVALID, "`to`");
 
     answer_with(MESSAGE_WIDE_READ, (struct message){.type = MESSAGE_WIDE_PAGE});
     range = all;
@@ -396,11 +392,9 @@ static void columns_without_their_count_are_not_taken_for_none(void **state)
     (void)state;
     const struct columba_row_write put = a_write();
     struct columba_row_write removal = put;
-    removal.size = sizeof(removal);
     removal.column_count = 0;
-    struct columba_row_condition has = {.size = sizeof(has), .has = &column};
-    struct columba_row_condition lacks = {
-        .size = sizeof(lacks), .presence = COLUMBA_ROW_PRESENT, .lacks = &column};
+    struct columba_row_condition has = {.has = &column};
+    struct columba_row_condition lacks = {.presence = COLUMBA_ROW_PRESENT, .lacks = &column};
     const struct columba_row_condition present = {.presence = COLUMBA_ROW_PRESENT};
     begin(FAKE_WELL, NULL);
     answer_with(MESSAGE_WIDE_CHANGE, (struct message){.type = MESSAGE_WIDE_PAGE});
@@ -412,28 +406,6 @@ static void columns_without_their_count_are_not_taken_for_none(void **state)
     removal.allows_empty = has.allows_empty = lacks.allows_empty = true;
     assert_int_equal(finish(columba_row_delete_if(client, &removal, &has, NULL)), COLUMBA_ERROR_OK);
     assert_int_equal(finish(columba_row_put_if(client, &put, &lacks, NULL)), COLUMBA_ERROR_OK);
-    end();
-}
-
-static void programs_compiled_without_allows_empty_may_pass_empty_arrays(void **state)
-{
-    (void)state;
-    struct columba_row_write removal = a_write();
-    removal.size = offsetof(struct columba_row_write, allows_empty);
-    removal.column_count = 0;
-    const struct columba_row_condition none = {
-        .size = offsetof(struct columba_row_condition, allows_empty),
-        .has = &column,
-        .lacks = &column};
-    const struct columba_row_range all = {offsetof(struct columba_row_range, allows_empty), "t",
-                                          "p", 1, .from = ""};
-    begin(FAKE_WELL, NULL);
-    answer_with(MESSAGE_WIDE_CHANGE, (struct message){.type = MESSAGE_WIDE_PAGE});
-    assert_int_equal(finish(columba_row_delete_if(client, &removal, &none, NULL)),
-                     COLUMBA_ERROR_OK);
-    assert_int_equal(last_asked(MESSAGE_WIDE_CHANGE).wide_change.removal, WIDE_REMOVES_ROW);
-    answer_with(MESSAGE_WIDE_CLEAR, (struct message){.type = MESSAGE_WIDE_PAGE});
-    assert_int_equal(finish(columba_row_delete_range(client, &all, NULL)), COLUMBA_ERROR_OK);
     end();
 }
 
@@ -744,7 +716,6 @@ int main(void)
         cmocka_unit_test(a_range_is_removed_page_by_page_with_one_stamp),
         cmocka_unit_test(a_bound_without_its_length_removes_nothing),
         cmocka_unit_test(columns_without_their_count_are_not_taken_for_none),
-        cmocka_unit_test(programs_compiled_without_allows_empty_may_pass_empty_arrays),
         cmocka_unit_test(a_change_is_repeated_only_if_it_was_not_done),
         cmocka_unit_test(reads_and_writes_say_what_was_given),
         cmocka_unit_test(bounds_cursors_names_and_rows_may_be_as_long_as_is_said),

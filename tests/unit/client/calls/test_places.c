@@ -79,25 +79,9 @@ static void a_cursor_is_read_back_and_a_part_of_one_is_none(void **state)
     assert_false(places_decode(slice_of(cursor, size - 1), owner, &back));
     assert_false(places_decode(slice_of(cursor, size + 1), owner, &back));
     assert_false(places_decode(slice_of(cursor, size), (struct id){{8}}, &back));
-    /* Those that devices have stored before there were owners. */
-    cursor[ID_BYTES] = 2;
-    back.count = 0;
-    assert_true(places_decode(slice_of(cursor + ID_BYTES, size - ID_BYTES), owner, &back));
-    expect(&back, places.positions, POSITIONS_MAX);
     cursor[0] = 9;
     assert_false(places_decode(slice_of(cursor, size), owner, &back));
     assert_int_equal(back.count, POSITIONS_MAX); /* untouched */
-}
-
-static void a_cursor_of_the_first_format_is_read(void **state)
-{
-    (void)state;
-    const uint8_t cursor[1 + ID_BYTES + 8 + 8 + 4] = {1, 9, [ID_BYTES + 8] = 5,
-                                                      [ID_BYTES + 16] = 7};
-    const struct message_position expected = position(9, 0, 7);
-    struct places places;
-    assert_true(places_decode(slice_of(cursor, sizeof(cursor)), expected.host, &places));
-    expect(&places, &expected, 1);
 }
 
 static void the_users_own_places_are_those_of_the_last_answer_alone(void **state)
@@ -114,8 +98,7 @@ static void a_cursor_of_no_known_format_is_none_however_short(void **state)
     (void)state;
     struct places places;
     for (uint8_t format = 0; format < 5; format++) {
-        assert_int_equal(places_decode(slice_of(&format, 1), (struct id){{7}}, &places),
-                         format == 1 || format == 2);
+        assert_false(places_decode(slice_of(&format, 1), (struct id){{7}}, &places));
     }
 }
 
@@ -125,7 +108,6 @@ int main(void)
         cmocka_unit_test(an_answer_moves_what_it_tells_of_and_leaves_the_other_channels),
         cmocka_unit_test(the_channels_that_were_not_told_of_for_longest_are_left_out),
         cmocka_unit_test(a_cursor_is_read_back_and_a_part_of_one_is_none),
-        cmocka_unit_test(a_cursor_of_the_first_format_is_read),
         cmocka_unit_test(the_users_own_places_are_those_of_the_last_answer_alone),
         cmocka_unit_test(a_cursor_of_no_known_format_is_none_however_short),
     };
