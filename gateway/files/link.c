@@ -7,8 +7,8 @@
 #include "base/wall_clock.h"
 #include "gateway/methods/methods.h"
 
-/* Gateways that find no row agree on a key here. Otherwise one could use its own key for a minute,
- * although another's earlier write replaces it. */
+/* Gateways that find no row agree on a key here. Otherwise one could issue links for a minute with
+ * a key that another's earlier write replaces. In data from before 0.4.0, the key is only here. */
 #define KEY_NAME "columba file link key"
 /* No user can reach this row, and exports omit it (proto/sharing.h). */
 #define KEY_ROW                                                                                    \

@@ -339,6 +339,17 @@ static void a_stored_position_of_format_1_is_continued(void **state)
     assert_int_equal(world.repeats, 0);
 }
 
+static void a_stored_gap_of_format_1_is_reported_once(void **state)
+{
+    (void)state;
+    world_run(MINUTE_MS);
+    value_set(ROOT, "{\"format\":1,\"holder\":0,\"position\":\"0\",\"caught_up_ms\":1800000010000,"
+                    "\"gap_from_ms\":1800000005000,\"gap_until_ms\":1800000020000}");
+    sender_start();
+    calm_is_served_promptly();
+    assert_int_equal(world.gaps, 1);
+}
+
 static void removing_the_root_value_restarts_every_part_from_the_present(void **state)
 {
     (void)state;
@@ -472,6 +483,7 @@ int main(void)
         TEST(a_gateway_that_wakes_without_the_root_leaves_all_parts_to_its_holder),
         TEST(a_gateway_that_cannot_renew_its_leases_stops_sending),
         TEST(a_stored_position_of_format_1_is_continued),
+        TEST(a_stored_gap_of_format_1_is_reported_once),
         TEST(removing_the_root_value_restarts_every_part_from_the_present),
         TEST(a_value_of_a_later_release_is_left_alone),
         TEST(a_gap_survives_handovers_and_a_second_gap_until_it_is_delivered),

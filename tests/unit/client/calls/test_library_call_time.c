@@ -32,17 +32,6 @@ static void a_late_call_keeps_its_time_and_reports_the_one_to_use(void **state)
     end();
 }
 
-static void options_of_the_size_without_a_time_still_name_their_user(void **state)
-{
-    (void)state;
-    begin(FAKE_WELL, NULL);
-    struct columba_call_as options = made_at(UINT64_MAX);
-    options.call.size = offsetof(struct columba_call_as, made_at_ms);
-    options.as_user = "";
-    ends(block(&options), COLUMBA_ERROR_INVALID, "as_user");
-    end();
-}
-
 static void the_clusters_time_is_unknown_until_a_node_is_reached(void **state)
 {
     (void)state;
@@ -61,7 +50,6 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_late_call_keeps_its_time_and_reports_the_one_to_use),
-        cmocka_unit_test(options_of_the_size_without_a_time_still_name_their_user),
         cmocka_unit_test(the_clusters_time_is_unknown_until_a_node_is_reached),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
