@@ -41,7 +41,7 @@ columba_program(columba-gateway
     FOLDERS . backend files methods tunnel webhooks
     SOURCES http/http.c http/http_head.c http/tls.c login/admission.c login/keyring.c
             provider/discovery.c provider/download.c provider/provider.c
-    LIBS columba_gateway_input columba_records columba_tool PkgConfig::CURL PkgConfig::MICROHTTPD
+    LIBS columba_gateway_input columba_command_line PkgConfig::CURL PkgConfig::MICROHTTPD
          PkgConfig::UV columba_tunnel_input columba_outbound)
 
 install(FILES ${schemas}

@@ -2,7 +2,7 @@
 #ifndef COLUMBA_GATEWAY_COMMANDS_H
 #define COLUMBA_GATEWAY_COMMANDS_H
 
-#include "tools/common/tool.h"
+#include "cli/tool.h"
 #include "gateway/login/keyring.h"
 #include "gateway/provider/provider.h"
 

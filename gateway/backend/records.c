@@ -5,9 +5,9 @@
 #include <stdlib.h>
 
 #include "base/assert.h"
+#include "cli/record_json.h"
 #include "gateway/backend/methods.h"
 #include "proto/record.h"
-#include "tools/records/record_json.h"
 
 static char *next_output(const struct call *call)
 {

@@ -2,8 +2,8 @@
 #ifndef COLUMBA_GATEWAY_FILES_OPTIONS_H
 #define COLUMBA_GATEWAY_FILES_OPTIONS_H
 
+#include "cli/tool.h"
 #include "gateway/files/files.h"
-#include "tools/common/tool.h"
 
 struct files_options {
     char *quota;

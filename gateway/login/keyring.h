@@ -2,9 +2,9 @@
 #ifndef COLUMBA_GATEWAY_KEYRING_H
 #define COLUMBA_GATEWAY_KEYRING_H
 
-#include "gateway/login/jws.h"
+#include "cli/tool.h"
 #include "gateway/http/tls.h"
-#include "tools/common/tool.h"
+#include "gateway/login/jws.h"
 
 #define KEYRING_TEXT_BYTES 1024U
 

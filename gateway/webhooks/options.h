@@ -2,8 +2,8 @@
 #ifndef COLUMBA_GATEWAY_WEBHOOKS_OPTIONS_H
 #define COLUMBA_GATEWAY_WEBHOOKS_OPTIONS_H
 
+#include "cli/tool.h"
 #include "gateway/webhooks/webhooks.h"
-#include "tools/common/tool.h"
 
 struct webhook_options {
     char *url;

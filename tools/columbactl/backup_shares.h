@@ -2,7 +2,7 @@
 #ifndef COLUMBA_TOOLS_COLUMBACTL_BACKUP_SHARES_H
 #define COLUMBA_TOOLS_COLUMBACTL_BACKUP_SHARES_H
 
-#include "tools/common/tool.h"
+#include "cli/tool.h"
 
 /*
  * Gives the name of a node that can collect the findings, which the caller frees, or NULL if no

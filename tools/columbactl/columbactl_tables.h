@@ -8,7 +8,7 @@
 #include <jansson.h>
 #include <stddef.h>
 
-#include "tools/common/tool.h"
+#include "cli/tool.h"
 
 /* The way to those below, which print texts as they are: it makes them printable first, in place.
  * False: said why it cannot. */

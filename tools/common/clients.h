@@ -9,7 +9,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "tools/common/tool.h"
+#include "cli/tool.h"
 
 /* Devices that listen on one client, however few nodes they are on. */
 #define CLIENTS_DEVICES_EACH 250u

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "tools/common/printable.h"
+#include "cli/printable.h"
 
 struct poptOption details_avatar_option(struct details_options *options)
 {

@@ -4,7 +4,7 @@
 
 #include <columba_profile.h>
 
-#include "tools/common/tool.h"
+#include "cli/tool.h"
 
 struct details_options {
     char *avatar;

@@ -2,7 +2,7 @@
 #ifndef COLUMBA_CLIENT_TOOLS_FOLDER_H
 #define COLUMBA_CLIENT_TOOLS_FOLDER_H
 
-#include "tools/common/tool.h"
+#include "cli/tool.h"
 
 /* After the file was made or renamed. That it fails is said, and no failure: the file is in its
  * place, and who did all again would replace a key twice. */

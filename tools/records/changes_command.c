@@ -7,9 +7,9 @@
 #include <stdlib.h>
 #include <time.h>
 
-#include "tools/records/record_json.h"
-#include "tools/records/records_commands.h"
+#include "cli/record_json.h"
 #include "proto/record.h"
+#include "tools/records/records_commands.h"
 
 /* Each poll asks every node. */
 #define POLL_INTERVAL_MS 200

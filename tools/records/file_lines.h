@@ -15,8 +15,8 @@
 
 #include <columba_files.h>
 
+#include "cli/tool.h"
 #include "proto/file_rows.h"
-#include "tools/common/tool.h"
 
 /* With its seal. */
 #define FILE_LINE_MAX_BYTES (COLUMBA_FILE_CHUNK_BYTES + 17U)

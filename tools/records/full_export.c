@@ -2,10 +2,10 @@
 
 #include <inttypes.h>
 
-#include "tools/common/progress.h"
-#include "tools/records/file_lines.h"
-#include "tools/records/record_json.h"
+#include "cli/progress.h"
+#include "cli/record_json.h"
 #include "proto/record.h"
+#include "tools/records/file_lines.h"
 
 void record_counts_add(struct record_counts *counts, const struct columba_record *record)
 {

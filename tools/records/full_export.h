@@ -5,7 +5,7 @@
 #ifndef COLUMBA_CLIENT_TOOLS_FULL_EXPORT_H
 #define COLUMBA_CLIENT_TOOLS_FULL_EXPORT_H
 
-#include "tools/common/tool.h"
+#include "cli/tool.h"
 
 #define FULL_EXPORT_FORMAT 1
 #define FULL_EXPORT_HEADER "columba_export"

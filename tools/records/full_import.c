@@ -7,11 +7,11 @@
 
 #include "base/limits.h"
 #include "base/memory.h"
-#include "tools/common/progress.h"
+#include "cli/progress.h"
+#include "cli/record_json.h"
 #include "tools/import/line_reader.h"
 #include "tools/records/file_lines.h"
 #include "tools/records/full_export.h"
-#include "tools/records/record_json.h"
 
 /* Of JSON, which is longer than the encoded records. A longer line is a batch by itself. */
 #define BATCH_BYTES ((size_t)512 * KIB)

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "tools/common/printable.h"
+#include "cli/printable.h"
 #include "tools/records/records_commands.h"
 
 struct listing {

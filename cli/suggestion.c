@@ -1,4 +1,4 @@
-#include "tools/common/suggestion.h"
+#include "cli/suggestion.h"
 
 #include <string.h>
 

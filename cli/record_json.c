@@ -1,8 +1,8 @@
-#include "tools/records/record_json.h"
+#include "cli/record_json.h"
 
 #include <errno.h>
 
-#include "tools/records/value_json.h"
+#include "cli/value_json.h"
 
 /* ---- writing ---- */
 

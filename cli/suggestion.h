@@ -1,6 +1,6 @@
 /* Finds the known name that a mistyped word most likely meant. */
-#ifndef COLUMBA_CLIENT_TOOLS_SUGGESTION_H
-#define COLUMBA_CLIENT_TOOLS_SUGGESTION_H
+#ifndef COLUMBA_CLI_SUGGESTION_H
+#define COLUMBA_CLI_SUGGESTION_H
 
 #include <stddef.h>
 

@@ -9,8 +9,8 @@
 
 #include "base/assert.h"
 #include "base/repeated_options.h"
-#include "tools/common/suggestion.h"
-#include "tools/common/tool.h"
+#include "cli/suggestion.h"
+#include "cli/tool.h"
 
 /* A day: longer is a slip of the hand. */
 #define TIMEOUT_MAX_MS 86400000u

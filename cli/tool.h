@@ -9,8 +9,8 @@
  * Happy path: tool_run chooses the command; it calls tool_parse for its own options, tool_connect,
  * waits for futures with tool_wait, and prints.
  */
-#ifndef COLUMBA_CLIENT_TOOLS_TOOL_H
-#define COLUMBA_CLIENT_TOOLS_TOOL_H
+#ifndef COLUMBA_CLI_TOOL_H
+#define COLUMBA_CLI_TOOL_H
 
 #include <jansson.h>
 #include <popt.h>

@@ -2,8 +2,8 @@
  * A progress bar on standard error, where that is a terminal; nothing anywhere else. Drawn at most
  * some times a second, so that it may be told of every step. There is one terminal and so one bar.
  */
-#ifndef COLUMBA_CLIENT_TOOLS_PROGRESS_H
-#define COLUMBA_CLIENT_TOOLS_PROGRESS_H
+#ifndef COLUMBA_CLI_PROGRESS_H
+#define COLUMBA_CLI_PROGRESS_H
 
 #include <stdint.h>
 

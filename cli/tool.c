@@ -1,4 +1,4 @@
-#include "tools/common/tool.h"
+#include "cli/tool.h"
 
 #include <langinfo.h>
 #include <locale.h>

@@ -1,4 +1,4 @@
-#include "tools/common/printable.h"
+#include "cli/printable.h"
 
 #include <stdint.h>
 #include <stdlib.h>

@@ -1,4 +1,4 @@
-#include "tools/common/progress.h"
+#include "cli/progress.h"
 
 #include <inttypes.h>
 #include <stdbool.h>
@@ -6,7 +6,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "tools/common/printable.h"
+#include "cli/printable.h"
 
 /* As often as an eye follows. */
 #define DRAW_INTERVAL_MS 100

@@ -9,9 +9,9 @@
 #include <inttypes.h>
 
 #include "base/assert.h"
-#include "tools/common/printable.h"
-#include "tools/common/progress.h"
-#include "tools/common/tool.h"
+#include "cli/printable.h"
+#include "cli/progress.h"
+#include "cli/tool.h"
 
 struct wording {
     const char *name; /* in JSON */

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "tools/common/tool.h"
+#include "cli/tool.h"
 
 #define HELP_COLUMNS 80
 #define SUMMARY_COLUMN 19

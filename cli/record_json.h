@@ -1,11 +1,11 @@
 /*
  * A record as a line of a full export or of the change stream (docs/reference/records.md).
  */
-#ifndef COLUMBA_CLIENT_TOOLS_RECORD_JSON_H
-#define COLUMBA_CLIENT_TOOLS_RECORD_JSON_H
+#ifndef COLUMBA_CLI_RECORD_JSON_H
+#define COLUMBA_CLI_RECORD_JSON_H
 
 #include "base/arena.h"
-#include "tools/common/tool.h"
+#include "cli/tool.h"
 
 /* NULL: out of memory. */
 json_t *record_to_json(const struct columba_record *record);

@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "base/s3/role.h"
-#include "tools/common/tool.h"
+#include "cli/tool.h"
 
 /* NULL: it is not set, or empty, which is how templates leave a variable out. */
 static const char *variable_of(const char *name)

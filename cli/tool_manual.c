@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "tools/common/tool.h"
+#include "cli/tool.h"
 
 /* One line of a table's text as roff, and returns the rest: what would be a request or an escape is
  * none, and an option's dashes are dashes. */

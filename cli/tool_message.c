@@ -6,9 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "tools/common/printable.h"
-#include "tools/common/progress.h"
-#include "tools/common/tool.h"
+#include "cli/printable.h"
+#include "cli/progress.h"
+#include "cli/tool.h"
 
 /* Longer than any of our own sentences. */
 #define MESSAGE_BYTES 4096

@@ -2,8 +2,8 @@
  * The keys and values of records (proto/record.h) as JSON, and back to the same bytes. A value
  * that its form cannot express is {"hex": "…"}, which is accepted for every form.
  */
-#ifndef COLUMBA_CLIENT_TOOLS_VALUE_JSON_H
-#define COLUMBA_CLIENT_TOOLS_VALUE_JSON_H
+#ifndef COLUMBA_CLI_VALUE_JSON_H
+#define COLUMBA_CLI_VALUE_JSON_H
 
 #include <jansson.h>
 

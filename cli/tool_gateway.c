@@ -2,7 +2,7 @@
 #include <columba_gateway.h>
 #include <stdlib.h>
 
-#include "tools/common/tool.h"
+#include "cli/tool.h"
 
 static const char *variable(const char *name)
 {

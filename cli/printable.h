@@ -6,8 +6,8 @@
  * (bidirectional overrides), or that end a line and forge the next one. None of them passes: they
  * are shown as \x1b (a byte) or \u{202e} (a character), as are bytes that are not UTF-8.
  */
-#ifndef COLUMBA_CLIENT_TOOLS_PRINTABLE_H
-#define COLUMBA_CLIENT_TOOLS_PRINTABLE_H
+#ifndef COLUMBA_CLI_PRINTABLE_H
+#define COLUMBA_CLI_PRINTABLE_H
 
 #include <stddef.h>
 #include <stdio.h>

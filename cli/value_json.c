@@ -1,4 +1,4 @@
-#include "tools/records/value_json.h"
+#include "cli/value_json.h"
 
 #include <errno.h>
 #include <inttypes.h>

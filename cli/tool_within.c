@@ -6,7 +6,7 @@
 #include <columba_trace.h>
 
 #include "base/assert.h"
-#include "tools/common/tool.h"
+#include "cli/tool.h"
 
 /* The global options from which a client is made. */
 #define CLIENT_OPTIONS(X)                                                                          \

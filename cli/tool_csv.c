@@ -8,8 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "tools/common/printable.h"
-#include "tools/common/tool.h"
+#include "cli/printable.h"
+#include "cli/tool.h"
 
 static void text_write(const char *text, size_t size)
 {

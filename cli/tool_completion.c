@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "tools/common/tool.h"
+#include "cli/tool.h"
 
 struct shell {
     const char *name;
