@@ -192,7 +192,7 @@ help_all() {
     done
 }
 
-# nearest_command WORD: the rule of tools/common/suggestion.c. Prints nothing if none is near.
+# nearest_command WORD: the rule of cli/suggestion.c. Prints nothing if none is near.
 nearest_command() {
     command_names | typed=$1 LC_ALL=C awk '
         function least(a, b) { return a < b ? a : b }
