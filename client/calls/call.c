@@ -90,12 +90,16 @@ struct columba_future *call_begin(struct columba_client *client, const struct co
         return NULL;
     }
     future->step = step;
-    struct columba_call_as as;
     const char *refusal = library_refusal(client);
-    refusal = refusal != NULL ? refusal : call_options_take(client, call, &as);
     if (refusal != NULL) {
         future_refuse(future, ERR_INVALID, "%s", refusal);
         return future;
+    }
+    struct columba_call_as as;
+    const char *problem = call_options_take(client, call, &as);
+    if (problem != NULL) {
+        future_refuse(future, ERR_INVALID, "%s", problem);
+        return call_end(future);
     }
     enum consistency known;
     const struct columba_call own = as.call;

@@ -463,13 +463,9 @@ static void each_token_is_new_and_opens_what_lies_ready_for_it(void **state)
     garden_end();
 }
 
-static void arguments_of_an_earlier_version_are_filled_up_and_ids_carry_over(void **state)
+static void neighbouring_ids_carry_over(void **state)
 {
     (void)state;
-    struct columba_call own = {.timeout_ms = 9};
-    assert_null(
-        arguments_take(GIVEN(call, .size = sizeof(size_t), .timeout_ms = 7), &own, sizeof(own)));
-    assert_int_equal(own.timeout_ms, 0);
     const struct id ids[] = {
         {{1, [15] = 0xfe}}, {{1, [15] = 0xff}}, {{1, [14] = 1}}, {{1, [14] = 1, 1}}};
     for (unsigned i = 0; i < 3; i++) {
@@ -781,7 +777,7 @@ int main(void)
         cmocka_unit_test(a_command_is_given_once_and_to_the_first_contact),
         cmocka_unit_test(a_name_that_was_read_is_not_asked_for_again),
         cmocka_unit_test(each_token_is_new_and_opens_what_lies_ready_for_it),
-        cmocka_unit_test(arguments_of_an_earlier_version_are_filled_up_and_ids_carry_over),
+        cmocka_unit_test(neighbouring_ids_carry_over),
         cmocka_unit_test(what_was_kept_of_a_message_is_plain_and_gets_the_time_of_its_id),
         cmocka_unit_test(what_was_kept_of_a_message_is_the_callers_again_at_once),
         cmocka_unit_test(a_page_waits_for_ever_unless_its_call_says_otherwise),

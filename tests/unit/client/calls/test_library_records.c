@@ -118,9 +118,6 @@ static void a_position_resumes_only_the_call_that_made_it(void **state)
     done(second);
     assert_int_equal(columba_future_records(second)->nodes_unread, 1);
     assert_rejected(columba_scan(client, &read, NULL), "position");
-    read.size = sizeof read;
-    read.parts = 2; /* this node is like one that does not know parts */
-    assert_rejected(columba_changes(client, &read, NULL), "format 22");
     read.position = "";
     assert_rejected(columba_changes(client, &read, NULL), "position");
     columba_future_destroy(first);

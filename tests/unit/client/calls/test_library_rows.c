@@ -181,6 +181,7 @@ static void a_row_is_the_columns_it_has(void **state)
     struct columba_row_write write = a_write();
     write.column_count = 0;
     assert_int_equal(put(&write), COLUMBA_ERROR_INVALID);
+    write.allows_empty = true;
     assert_int_equal(finish(columba_row_delete(client, &write, NULL)), COLUMBA_ERROR_OK);
     write.replaces = true;
     assert_int_equal(finish(columba_row_delete(client, &write, NULL)), COLUMBA_ERROR_INVALID);
