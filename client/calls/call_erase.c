@@ -115,9 +115,6 @@ static void failure_handle(struct erase_call *erase, const struct columba_error_
     const bool is_first = erase->nodes == NULL && !is_queue_request;
     if (error->code == COLUMBA_ERROR_NOT_SUPPORTED && is_first) {
         future_refuse(erase->future, ERR_FORBIDDEN, "erasing needs an operator identity");
-    } else if (error->code == COLUMBA_ERROR_INVALID && is_queue_request) {
-        future_refuse(erase->future, ERR_NOT_SUPPORTED,
-                      "background erasure needs cluster format 22: upgrade the nodes");
     } else if (error->code == COLUMBA_ERROR_NOT_FOUND && erase->cursor.task[0] != '\0') {
         /* A node forgets old tasks. The next call starts it again. */
         memset(erase->cursor.task, 0, TASK_ID_BYTES);
@@ -152,6 +149,7 @@ static void node_request(struct erase_call *erase, const char *const *words, era
     }
     const uint64_t now_ms = library_now(future->client);
     const struct columba_call call = {
+        .size = CALL_SIZE_INTERNAL,
         .timeout_ms = future->deadline_ms > now_ms ? (uint32_t)(future->deadline_ms - now_ms) : 1};
     const char *node = erase->nodes != NULL ? erase->progress.node : NULL;
     size_t count = 0;

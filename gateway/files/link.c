@@ -7,7 +7,8 @@
 #include "base/wall_clock.h"
 #include "gateway/methods/methods.h"
 
-/* Gateways before 0.4.0 have the key only in this compare-and-set value. */
+/* Gateways that find no row agree on a key here. Otherwise one could issue links for a minute with
+ * a key that another's earlier write replaces. In data from before 0.4.0, the key is only here. */
 #define KEY_NAME "columba file link key"
 /* No user can reach this row, and exports omit it (proto/sharing.h). */
 #define KEY_ROW                                                                                    \
