@@ -89,7 +89,7 @@ bool chat_draft_add_member(struct chat_reading *reading, const char *conversatio
 static bool has_only_time(const struct chat_draft_created *created)
 {
     return created->created_at_ms > 0 && !created->members_are_all && !created->settings.kind &&
-           !created->settings.history && !created->settings.title && !created->settings.former_name;
+           !created->settings.history && !created->settings.title;
 }
 
 bool chat_draft_add_created(struct chat_reading *reading, const char *conversation,
@@ -97,7 +97,6 @@ bool chat_draft_add_created(struct chat_reading *reading, const char *conversati
 {
     struct copier copier = {.arena = &reading->log->arena};
     created.settings.title = copy_text(&copier, created.settings.title);
-    created.settings.former_name = copy_text(&copier, created.settings.former_name);
     created.settings.source = copy_text(&copier, created.settings.source);
     reading->created =
         grow(reading->created, reading->created_count, &reading->created_capacity, sizeof(created));

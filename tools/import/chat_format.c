@@ -267,7 +267,6 @@ static bool input_read(struct chat_reading *reading, struct input *input)
     reading->log->unit = formats[id].unit;
     reading->log->has_several_files = input->count > 1;
     reading->log->is_named_by_option = reading->options->conversation != NULL;
-    reading->log->misreads = reading->options->misreads;
     reading->log->drift_ms = id == WHATSAPP ? IPHONE_DRIFT_MS : 0;
     reading->log->pairs_edits =
         strcmp(formats[id].name, "whatsapp") == 0 && !reading->options->adds_edits;

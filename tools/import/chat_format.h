@@ -45,11 +45,6 @@ bool chat_json_table_recognises(const char *line, const struct chat_log_options 
 bool chat_whatsapp_recognises(const char *line);
 bool chat_irc_recognises(const char *line);
 
-/* Whether this sender and text are those of a line that is no message, although earlier releases
- * take it for one. */
-bool chat_whatsapp_is_event(const char *sender, const char *text);
-bool chat_irc_is_event(const char *sender, const char *text);
-
 /* Reports which --column options would make a table of JSON lines like this one. */
 void chat_json_table_advise(struct chat_reading *reading, const char *line);
 

@@ -323,7 +323,7 @@ uint32_t chat_hash(struct slice what, const char *sender)
 bool chat_message_has_text(const struct chat_message *message, uint64_t text_hash)
 {
     return text_hash == XXH3_64bits(message->text, message->text_bytes) ||
-           text_hash == message->legacy_text_hash || text_hash == message->other_text_hash;
+           text_hash == message->twin_text_hash || text_hash == message->variant_hash;
 }
 
 void chat_message_make_id(struct chat_message *message)
@@ -538,7 +538,6 @@ static void settings_add(struct chat_settings *settings, const struct chat_setti
     settings->kind = said->kind ? said->kind : settings->kind;
     settings->history = said->history ? said->history : settings->history;
     settings->title = said->title ? said->title : settings->title;
-    settings->former_name = said->former_name ? said->former_name : settings->former_name;
     settings->source = said->source ? said->source : settings->source;
     settings->is_name_guessed |= said->is_name_guessed;
 }
@@ -628,7 +627,7 @@ const char *chat_message_difference(const struct chat_message *expected,
     }
     /* With the other text, only one of the two imports had the file. */
     const char *medium =
-        text_hash == expected->other_text_hash ? NULL : medium_difference(expected, got);
+        text_hash == expected->variant_hash ? NULL : medium_difference(expected, got);
     if (medium) {
         return medium;
     }

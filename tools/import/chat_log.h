@@ -55,14 +55,14 @@ struct chat_message {
     /* No pointers from here on: chat_spool.c copies the rest. */
     uint64_t ts_ms;
     uint64_t line;
-    uint64_t legacy_text_hash; /* of the entry's legacy_text; 0: it has none */
-    uint64_t
-        other_text_hash; /* of the entry's other_text, or of the form that `text` is not; 0: none */
+    uint64_t twin_text_hash; /* of a stored message that words it differently; 0: there is none */
+    uint64_t variant_hash;   /* of the text with WhatsApp's marker or without, whichever `text` is
+                                not; 0: none */
     struct columba_id id;
     uint32_t text_bytes;
     uint32_t sender_number;
     uint32_t hash;
-    uint32_t legacy_hash; /* in the id that legacy_text gives */
+    uint32_t twin_hash;   /* in that stored message's id */
     uint32_t place;       /* among those of its time */
     uint32_t retention_s; /* of the conversation that it was exported from; 0: none */
     uint32_t file;        /* in the log's `files`, counted from 1; 0: it brings none along */
@@ -84,7 +84,6 @@ struct chat_message {
     bool may_be_medium;      /* WhatsApp: another export may have another text for it */
     bool is_paired;          /* with a stored medium, by sender and time alone */
     bool is_other_version;   /* likewise with a stored text, where one of the two is edited */
-    bool has_misread_text;   /* the stored one is what an earlier release makes of it */
     bool is_renamed;         /* its sender is the stored one, not the export's */
     bool lacks_parent;       /* source_reply_to is not in the file */
 };
@@ -103,9 +102,8 @@ struct chat_settings {
     enum columba_kind kind;
     enum columba_history_from history;
     const char *title;
-    const char *former_name; /* that earlier releases give it */
-    const char *source;      /* its id in the source system: "slack:C1" */
-    bool is_name_guessed;    /* another chat can have it too */
+    const char *source;   /* its id in the source system: "slack:C1" */
+    bool is_name_guessed; /* another chat can have it too */
 };
 
 struct chat_conversation {
@@ -132,9 +130,6 @@ struct chat_period {
     uint64_t until_ms; /* exclusive; 0: no bound */
 };
 
-/* --misread: what becomes of that which earlier releases have stored wrongly. */
-enum chat_misreads { CHAT_MISREADS_ASK, CHAT_MISREADS_CORRECT, CHAT_MISREADS_KEEP };
-
 struct chat_log {
     struct chat_conversation *conversations; /* in the order of their first message */
     size_t conversation_count;
@@ -151,9 +146,6 @@ struct chat_log {
     uint64_t bad_lines;
     uint64_t unused_files;
     uint32_t drift_ms; /* by which two exports may disagree on a message's time */
-    /* Of the lines that earlier releases may have taken for messages. Zero: there are none. */
-    struct chat_period events;
-    enum chat_misreads misreads;
     bool has_several_files;
     bool is_named_by_option;
     bool pairs_edits; /* an edited message has no id, and is recognised by sender and time */
@@ -225,7 +217,6 @@ struct chat_log_options {
     uint64_t now_ms;      /* bounds the times that are taken */
     enum date_order date_order;
     enum chat_files files;
-    enum chat_misreads misreads;
     struct input_settings input;
     struct csv_options csv;
     struct chat_membership membership;

@@ -163,15 +163,7 @@ static bool check_all(struct chat_options *options, struct chat_log_options *how
     struct tool *tool = options->tool;
     uint64_t memory_mib = MEMORY_DEFAULT_MIB;
     how->date_order = date_order_of_name(options->date_order ? options->date_order : "");
-    if (options->misread) {
-        how->misreads =
-            strcmp(options->misread, "keep") == 0 ? CHAT_MISREADS_KEEP : CHAT_MISREADS_CORRECT;
-    }
     bool is_valid =
-        check_value(tool, "--misread", options->misread,
-                    how->misreads == CHAT_MISREADS_KEEP ||
-                        (options->misread && strcmp(options->misread, "correct") == 0),
-                    "correct or keep") &&
         choose_formats(options, &how->format) && set_timezone(options) && check_date(options) &&
         check_csv(options) &&
         check_value(tool, "--date-order", options->date_order,
@@ -305,7 +297,6 @@ void chat_options_clear(struct chat_options *options)
     free(options->conversation);
     free(options->date);
     free(options->timezone);
-    free(options->misread);
     free(options->date_order);
     free(options->encoding);
     free(options->expansion_max);

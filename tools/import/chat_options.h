@@ -20,7 +20,6 @@ struct chat_options {
     char *timezone;
     int sort;
     int adds_edits;
-    char *misread;
     char *date_order;
     char *encoding;
     char *expansion_max;
@@ -59,9 +58,6 @@ struct chat_options {
      "NAME"}, \
     {"not-member", 0, POPT_ARG_ARGV, &(options)->membership.others, 0, \
      "whatsapp: this sender may not read the chat; repeatable", "NAME"}, \
-    {"misread", 0, POPT_ARG_STRING, &(options)->misread, 0, \
-     "what an earlier release stored wrongly from FILE: correct or keep (default: stop before " \
-     "deleting anything)", "WHAT"}, \
     {"date", 0, POPT_ARG_STRING, &(options)->date, 0, \
      "date of the first line of an IRC log that has only times", "YYYY-MM-DD"}, \
     {"date-order", 0, POPT_ARG_STRING, &(options)->date_order, 0, \

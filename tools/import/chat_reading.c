@@ -155,11 +155,6 @@ static bool own_id(struct slice id, const char *sender, struct columba_id *out_i
     return memcmp(made.bytes, parsed.bytes, sizeof(made.bytes)) == 0;
 }
 
-static uint32_t hash_of(const struct chat_entry *entry, struct slice text, const char *name)
-{
-    return chat_hash(entry->id.size > 0 ? entry->id : text, name);
-}
-
 bool chat_reading_decode(struct chat_reading *reading, uint64_t line, struct slice *text,
                          struct text_buffer *buffer)
 {
@@ -211,9 +206,7 @@ static bool entry_add(struct chat_reading *reading, const char *conversation,
     message.text_bytes = (uint32_t)text.size;
     if (entry->caption.data) {
         const struct slice other = entry->stores_caption ? entry->text : entry->caption;
-        message.other_text_hash = XXH3_64bits(other.data, other.size);
-    } else if (entry->other_text.data) {
-        message.other_text_hash = XXH3_64bits(entry->other_text.data, entry->other_text.size);
+        message.variant_hash = XXH3_64bits(other.data, other.size);
     }
     message.log_number = reading->file ? (uint32_t)(reading->file - reading->input->files) : 0;
     message.may_be_medium = entry->may_be_medium;
@@ -226,11 +219,7 @@ static bool entry_add(struct chat_reading *reading, const char *conversation,
     message.type = entry->type ? entry->type : COLUMBA_TYPE_TEXT;
     message.status = entry->status;
     message.line = entry->line;
-    message.hash = hash_of(entry, entry->text, message.sender);
-    if (entry->legacy_text.data && !slice_equal(entry->legacy_text, entry->text)) {
-        message.legacy_hash = hash_of(entry, entry->legacy_text, message.sender);
-        message.legacy_text_hash = XXH3_64bits(entry->legacy_text.data, entry->legacy_text.size);
-    }
+    message.hash = chat_hash(entry->id.size > 0 ? entry->id : entry->text, message.sender);
     message.retention_s = entry->retention_s;
     message.has_foreign_id = entry->id.size > 0 && !message.has_own_id;
     message.is_ciphertext = entry->is_ciphertext;
@@ -330,34 +319,6 @@ bool chat_reading_guessed_name(struct chat_reading *reading, struct slice conver
            (chat_draft_add_created(reading, name, draft) && spool_if_full(reading));
 }
 
-void chat_reading_event(struct chat_reading *reading, int64_t ts_ms)
-{
-    struct chat_period *events = &reading->log->events;
-    const uint64_t drift_ms = reading->log->drift_ms;
-    if (ts_ms <= (int64_t)drift_ms) {
-        return;
-    }
-    if (events->until_ms == 0 || (uint64_t)ts_ms - drift_ms < events->from_ms) {
-        events->from_ms = (uint64_t)ts_ms - drift_ms;
-    }
-    if ((uint64_t)ts_ms + drift_ms >= events->until_ms) {
-        events->until_ms = (uint64_t)ts_ms + drift_ms + 1;
-    }
-}
-
-bool chat_reading_former(struct chat_reading *reading, const char *conversation, const char *former)
-{
-    char name[COLUMBA_NAME_MAX_BYTES + 1];
-    char former_name[COLUMBA_NAME_MAX_BYTES + 1];
-    if (!chat_name_normalize(conversation, name) || !chat_name_normalize(former, former_name) ||
-        strcmp(name, former_name) == 0) {
-        return true;
-    }
-    json_t *names = json_child(json_child(reading->log->renames, "former"), name);
-    return json_object_set_new_nocheck(names, former_name, json_true()) == 0 ||
-           chat_reading_fail(reading, "out of memory");
-}
-
 bool chat_reading_profile(struct chat_reading *reading, const char *user, const char *display_name,
                           const char *avatar)
 {
@@ -377,16 +338,14 @@ bool chat_reading_profile(struct chat_reading *reading, const char *user, const 
            chat_reading_fail(reading, "out of memory");
 }
 
-size_t chat_line_strip_nul(char *line, size_t size)
+void chat_line_strip_nul(char *line, size_t size)
 {
-    const size_t first = strlen(line);
-    size_t kept = first;
-    for (size_t i = first; i < size; i++) {
+    size_t kept = strlen(line);
+    for (size_t i = kept; i < size; i++) {
         line[kept] = line[i];
         kept += line[kept] != '\0';
     }
     line[kept] = '\0';
-    return kept - first;
 }
 
 bool chat_reading_created(struct chat_reading *reading, struct slice conversation,
@@ -398,7 +357,6 @@ bool chat_reading_created(struct chat_reading *reading, struct slice conversatio
                                        .members_are_all = heading->members_are_all,
                                        .settings = {.kind = heading->kind,
                                                     .history = heading->history,
-                                                    .former_name = heading->former_name,
                                                     .source = heading->source}};
     if (!take_name(reading, line, "conversation", conversation, name)) {
         return true;

@@ -31,9 +31,7 @@ struct chat_entry {
     struct slice conversation;
     struct slice sender;
     struct slice text;
-    struct slice legacy_text; /* as 0.1.0 stores it, which counts as equal; data NULL: `text` */
     struct slice caption;     /* `text` without what may be WhatsApp's marker; data NULL: none */
-    struct slice other_text;  /* as 0.5.0 stores it, which counts as equal; data NULL: `text` */
     struct slice media_url;   /* size 0: none */
     struct slice id;          /* what it was called where it comes from; size 0: nothing */
     struct slice reply_to;    /* the `id` of the message that it answers; size 0: none */
@@ -60,8 +58,7 @@ struct chat_heading {
     enum columba_kind kind;
     enum columba_history_from history;
     struct slice title;
-    const char *former_name; /* these two as in struct chat_settings */
-    const char *source;
+    const char *source; /* as in struct chat_settings */
 };
 
 /* Things of one kind that are left out are told once, with their number. */
@@ -128,8 +125,8 @@ bool chat_name_normalize(const char *name, char *out_name);
 /* Another chat can have this conversation's name too. False: no memory. */
 bool chat_reading_guessed_name(struct chat_reading *reading, struct slice conversation);
 /* Removes the NUL bytes, which phones and crashes leave in text files, from a line that is followed
- * by one. Returns how many bytes came after the first. */
-size_t chat_line_strip_nul(char *line, size_t size);
+ * by one. */
+void chat_line_strip_nul(char *line, size_t size);
 /* False: no memory. */
 bool chat_reading_created(struct chat_reading *reading, struct slice conversation,
                           const struct chat_heading *heading, uint64_t line);
@@ -146,11 +143,6 @@ bool chat_reading_decode(struct chat_reading *reading, uint64_t line, struct sli
 /* False: the evidence does not decide (said). */
 bool chat_reading_date_order(struct chat_reading *reading, const struct date_evidence *evidence,
                              enum date_order *out_order);
-/* A line of this time is no message, although earlier releases may have stored it as one. */
-void chat_reading_event(struct chat_reading *reading, int64_t ts_ms);
-/* Earlier releases store the current file's messages under another name. False: no memory. */
-bool chat_reading_former(struct chat_reading *reading, const char *conversation,
-                         const char *former);
 /* Counts the messages of one conversation that were out of order. */
 void chat_reading_unordered(struct chat_reading *reading, size_t count, uint64_t first_line);
 /* Says what was counted since the last call. */

@@ -41,7 +41,6 @@ struct slack {
     struct chat_reading *reading;
     json_t *names;       /* id: name, of users and channels */
     json_t *channels;    /* path of the folder: conversation */
-    json_t *misnamed;    /* those paths that have a channel's id or garbled name, not its name */
     json_t *listed;      /* conversations that have a list of members */
     bool has_wide_names; /* of channels: beyond ASCII */
     bool has_guests;     /* senders from another workspace */
@@ -230,7 +229,6 @@ static bool name_channel(struct slack *slack, json_t *channel)
              text_of(channel, "id"));
     if (name[0] && text_of(channel, "id")[0] && !json_object_get(slack->channels, folder)) {
         json_object_set_new_nocheck(slack->channels, folder, json_string(slack->conversation));
-        json_object_set_new_nocheck(slack->misnamed, folder, json_true());
     }
     return take_name(slack, channel);
 }
@@ -451,16 +449,9 @@ static bool take_message(struct slack *slack, json_t *message)
     }
     struct chat_mentions mentions = {.count = 0};
     /* "@ann has joined the channel" mentions nobody. */
-    char *text = slack_text_create(slack->names, message, SLACK_AS_WRITTEN,
+    char *text = slack_text_create(slack->names, message,
                                    entry.type == COLUMBA_TYPE_SYSTEM ? NULL : &mentions);
-    char *legacy_text = slack_text_create(slack->names, message, SLACK_LEGACY, NULL);
-    char *other_text = text && strchr(text, '<')
-                           ? slack_text_create(slack->names, message, SLACK_WITHOUT_BRACKETS, NULL)
-                           : NULL;
-    if (!text || !legacy_text || (!other_text && strchr(text, '<'))) {
-        free(text);
-        free(legacy_text);
-        free(other_text);
+    if (!text) {
         return chat_reading_fail(reading, "out of memory");
     }
     const enum chat_presence presence = sender_of(slack, message, sender);
@@ -474,18 +465,12 @@ static bool take_message(struct slack *slack, json_t *message)
     entry.conversation = slice_of_text(slack->conversation);
     entry.sender = slice_of_text(sender);
     entry.text = slice_of_text(text);
-    entry.legacy_text = slice_of_text(legacy_text);
-    if (other_text && strcmp(other_text, text) != 0) {
-        entry.other_text = slice_of_text(other_text);
-    }
     entry.id = slice_of_text(ts);
     entry.reply_to = slice_of_text(strcmp(thread, ts) != 0 ? thread : "");
     bool goes_on =
         chat_reading_take(reading, &entry) &&
         (reading->log->total_messages == taken || presence_note(slack, sender, presence, subtype));
     free(text);
-    free(legacy_text);
-    free(other_text);
     return goes_on;
 }
 
@@ -534,10 +519,7 @@ static bool folder_repair(struct slack *slack, const char *folder)
                                  "name");
     }
     json_object_set_new_nocheck(slack->channels, folder, json_string(channel));
-    if (slack->reading->options->misreads == CHAT_MISREADS_KEEP && channel != normal) {
-        json_object_set_new_nocheck(slack->misnamed, folder, json_true());
-    }
-    return chat_reading_former(slack->reading, channel, name);
+    return true;
 }
 
 /* Sets slack->conversation for the current file. False: failed (said). */
@@ -554,15 +536,7 @@ static bool name_day(struct slack *slack)
     } else {
         name_of_folder(slack, folder, slack->conversation);
     }
-    if (!json_object_get(slack->misnamed, folder)) {
-        return true;
-    }
-    /* Earlier releases make a conversation of such a folder. */
-    char former[NAME_BYTES];
-    json_object_del(slack->misnamed, folder);
-    name_of_folder(slack, folder, former);
-    return chat_reading_created(slack->reading, slice_of_text(slack->conversation),
-                                &(struct chat_heading){.former_name = former}, 0);
+    return true;
 }
 
 static bool take_files(struct slack *slack, const char *pattern,
@@ -596,7 +570,6 @@ bool chat_slack_read(struct chat_reading *reading)
     struct slack slack = {.reading = reading,
                           .names = json_object(),
                           .channels = json_object(),
-                          .misnamed = json_object(),
                           .listed = json_object()};
     bool is_read;
     if (reading->input->is_collection) {
@@ -618,7 +591,6 @@ bool chat_slack_read(struct chat_reading *reading)
     }
     json_decref(slack.names);
     json_decref(slack.channels);
-    json_decref(slack.misnamed);
     json_decref(slack.listed);
     return is_read;
 }

@@ -94,7 +94,6 @@ void chat_record_decode(struct slice bytes, struct chat_record *out_record)
     } else {
         get_struct(&reader, &out_record->created);
         out_record->created.settings.title = get(&reader);
-        out_record->created.settings.former_name = get(&reader);
         out_record->created.settings.source = get(&reader);
     }
     COLUMBA_ASSERT(reader_is_done(&reader));
@@ -145,7 +144,6 @@ static void drafts_write(struct chat_spool *spool, const struct chat_reading *re
         record_begin(spool, RECORD_CREATED, NULL);
         put(&spool->record, created, sizeof(*created));
         put_text(&spool->record, created->settings.title);
-        put_text(&spool->record, created->settings.former_name);
         put_text(&spool->record, created->settings.source);
         record_end(spool, conversations[created->conversation]);
     }

@@ -411,9 +411,7 @@ static bool take_message(struct telegram *telegram, const json_t *message)
     telegram->last_ms = entry.ts_ms;
     reading->has_local_times |= !json_object_get(message, "date_unixtime");
     const json_t *text = json_object_get(message, is_service ? "action" : "text");
-    bool has_text = text_collect(telegram, text);
-    size_t own_bytes = telegram->text_bytes;
-    if (!has_text || !details_add(telegram, message, is_service)) {
+    if (!text_collect(telegram, text) || !details_add(telegram, message, is_service)) {
         return chat_reading_fail(reading, "out of memory");
     }
     snprintf(id, sizeof(id), "%" JSON_INTEGER_FORMAT,
@@ -421,7 +419,6 @@ static bool take_message(struct telegram *telegram, const json_t *message)
     entry.conversation = slice_of_text(telegram->chat);
     entry.sender = slice_of_text(sender);
     entry.text = slice_of(telegram->text, telegram->text_bytes);
-    entry.legacy_text = slice_of(telegram->text, own_bytes);
     entry.id = slice_of_text(id);
     entry.reply_to = parent_of(message, parent, sizeof(parent));
     file_take(message, is_service, &entry);

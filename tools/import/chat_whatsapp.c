@@ -43,7 +43,6 @@ struct whatsapp_head {
     const char *text; /* the whole behind the stamp */
     size_t name_end;  /* of the sender in the text; 0: nobody's */
     size_t body;
-    size_t legacy_end; /* where 0.1.0 ends the text, at a pasted stamp or a NUL; 0: at its end */
 };
 
 struct whatsapp {
@@ -65,7 +64,6 @@ struct whatsapp {
     int64_t first_ms;
     json_t *admissions;        /* by user, the time of the line that their membership rests on */
     int64_t admitted_until_ms; /* no admission is later */
-    size_t after_nul_bytes;    /* of the current line */
     bool is_in_message;        /* a line without a stamp belongs to the last one */
     bool is_at_end;
     bool has_crlf;
@@ -214,11 +212,6 @@ static bool is_about(const char *body, const char *sender)
                          : NULL;
     return at && (at == notice || !isalnum((unsigned char)at[-1])) &&
            !isalnum((unsigned char)at[strlen(sender)]);
-}
-
-bool chat_whatsapp_is_event(const char *sender, const char *text)
-{
-    return sender[0] == '~' && is_marked_notice(text) && is_about(text, without_tilde(sender));
 }
 
 static bool is_own(const struct whatsapp *chat, const char *sender)
@@ -386,9 +379,6 @@ static bool notice_read(struct whatsapp *chat, const char *text)
     chat_name_clean(slice_of(text, strcspn(text, "\n")), notice);
     int64_t ts_ms = 0;
     const enum chat_presence line = notice_presence(chat, &ts_ms);
-    if (memchr(chat->head.text, '~', chat->head.name_end)) {
-        chat_reading_event(chat->reading, ts_ms);
-    }
     if (!later_admissions_doubt(chat, line, ts_ms)) {
         return false;
     }
@@ -496,8 +486,6 @@ static bool hand_over(struct whatsapp *chat)
                                .text = slice_of_text(head->text + head->body),
                                .ts_ms = chat->last_ms,
                                .line = head->line};
-    entry.legacy_text =
-        head->legacy_end ? slice_of(entry.text.data, head->legacy_end - head->body) : entry.text;
     entry.text = chat->is_at_end ? without_blank_lines(head->text + head->body) : entry.text;
     struct whatsapp_marker marker;
     struct chat_mentions mentions = {.count = 0};
@@ -558,16 +546,6 @@ static bool text_add(struct whatsapp *chat, const char *text)
            chat_reading_fail(chat->reading, "out of memory");
 }
 
-static bool line_add(struct whatsapp *chat, const char *line)
-{
-    const bool is_added = text_add(chat, line);
-    if (chat->after_nul_bytes > 0 && chat->head.legacy_end == 0 &&
-        chat->text.size >= chat->head.body + chat->after_nul_bytes) {
-        chat->head.legacy_end = chat->text.size - chat->after_nul_bytes;
-    }
-    return is_added;
-}
-
 static bool message_begin(struct whatsapp *chat, const struct whatsapp_head *head)
 {
     bool is_first = !chat->head.style;
@@ -581,7 +559,7 @@ static bool message_begin(struct whatsapp *chat, const struct whatsapp_head *hea
     chat->is_in_message = true;
     chat->text.size = 0;
     chat->head.may_be_pasted = chat->follows_bare_lf && head->style == STYLE_IOS;
-    return line_add(chat, head->text);
+    return text_add(chat, head->text);
 }
 
 static bool take_line(struct whatsapp *chat, uint64_t number, const char *line)
@@ -599,12 +577,9 @@ static bool take_line(struct whatsapp *chat, uint64_t number, const char *line)
                           "first line %" PRIu64,
                           number);
     }
-    if (result == DATE_PARSED && !has_other_form(chat, &head) && chat->head.legacy_end == 0) {
-        chat->head.legacy_end = chat->text.size;
-    }
     bool may_begin_message = !line || (result == DATE_UNKNOWN_WORD && head.name_end > 0);
     if (chat->is_in_message && !may_begin_message) {
-        return text_add(chat, "\n") && line_add(chat, line);
+        return text_add(chat, "\n") && text_add(chat, line);
     }
     bool goes_on = hand_over(chat);
     if (!line || *whatsapp_skip_marks(line) != '\0') {
@@ -642,7 +617,9 @@ static bool read_lines(struct whatsapp *chat,
         if (ends_with_cr) {
             line[size - 1] = '\0';
         }
-        chat->after_nul_bytes = line ? chat_line_strip_nul(line, size) : 0;
+        if (line) {
+            chat_line_strip_nul(line, size);
+        }
         goes_on = (result == LINE_OK || result == LINE_TOO_LONG) &&
                   visit(chat, lines.number, line ? line_decode(chat, lines.number, line) : NULL);
         chat->has_crlf |= ends_with_cr;

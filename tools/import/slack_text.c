@@ -11,7 +11,6 @@ struct rendering {
     const json_t *names;
     const char *text; /* of the message itself, which blocks often repeat */
     FILE *out;
-    enum slack_form form;
     struct chat_mentions *mentions; /* NULL: references here mention nobody */
 };
 
@@ -59,9 +58,7 @@ static void put_reference(const struct rendering *rendering, const char *begin, 
     if (label) {
         *label++ = '\0';
     }
-    if (reference[0] == '#' && rendering->form == SLACK_LEGACY) {
-        fprintf(out, "#%s", label ? label : reference + 1);
-    } else if (reference[0] == '@' || reference[0] == '#') {
+    if (reference[0] == '@' || reference[0] == '#') {
         char name[COLUMBA_NAME_MAX_BYTES + 1];
         slack_name(rendering->names, reference + 1, name);
         fprintf(out, "%c%s", reference[0], reference[0] == '#' && label && label[0] ? label : name);
@@ -123,8 +120,7 @@ static void put_paragraph(const struct rendering *rendering, const char *text)
     }
     while (*text) {
         if (*text == '<' && last_bracket && text < last_bracket &&
-            (rendering->form != SLACK_AS_WRITTEN ||
-             is_reference(text + 1, text > start && isalnum((unsigned char)text[-1])))) {
+            is_reference(text + 1, text > start && isalnum((unsigned char)text[-1]))) {
             size_t size = strcspn(text + 1, ">");
             put_reference(rendering, text + 1, size);
             text += size + 2;
@@ -169,25 +165,23 @@ static bool put_part(const struct rendering *rendering, const json_t *part, int 
     return has_text || put_part(rendering, json_object_get(part, "fallback"), depth + 1);
 }
 
-char *slack_text_create(const json_t *names, const json_t *message, enum slack_form form,
-                        struct chat_mentions *mentions)
+char *slack_text_create(const json_t *names, const json_t *message, struct chat_mentions *mentions)
 {
-    const bool is_legacy = form == SLACK_LEGACY;
-    const json_t *blocks = is_legacy ? NULL : json_object_get(message, "blocks");
+    const json_t *blocks = json_object_get(message, "blocks");
     const char *own = json_string_value(json_object_get(message, "text"));
     char *text = NULL;
     size_t size = 0;
     if (!own || (blocks && strcmp(own, "This content can't be displayed.") == 0)) {
         own = "";
     }
-    struct rendering rendering = {names, own, open_memstream(&text, &size), form, mentions};
+    struct rendering rendering = {names, own, open_memstream(&text, &size), mentions};
     if (!rendering.out) {
         return NULL;
     }
     put_paragraph(&rendering, own);
     put_part(&rendering, blocks, 0);
     rendering.mentions = NULL; /* attachments quote other messages */
-    put_part(&rendering, is_legacy ? NULL : json_object_get(message, "attachments"), 0);
+    put_part(&rendering, json_object_get(message, "attachments"), 0);
     if (fclose(rendering.out) != 0) {
         free(text);
         return NULL;

@@ -10,17 +10,9 @@
 
 #include "tools/import/chat_names.h"
 
-/* Stored texts are compared with the forms that earlier releases give them. */
-enum slack_form {
-    SLACK_AS_WRITTEN,
-    SLACK_WITHOUT_BRACKETS, /* 0.5.0 takes any text in angle brackets for a reference */
-    SLACK_LEGACY, /* 0.1.0 also omits blocks, attachments and the names of unlabelled channels */
-};
-
 /* Writes up to COLUMBA_NAME_MAX_BYTES + 1 bytes; the id itself if it is unknown. */
 void slack_name(const json_t *names, const char *id, char *out_name);
 /* The caller frees it. NULL: out of memory. Adds to `mentions`, which may be NULL. */
-char *slack_text_create(const json_t *names, const json_t *message, enum slack_form form,
-                        struct chat_mentions *mentions);
+char *slack_text_create(const json_t *names, const json_t *message, struct chat_mentions *mentions);
 
 #endif

@@ -293,12 +293,10 @@ static void write_failure(struct export *export)
     }
 }
 
-/* An older cluster has no profiles. */
 static bool write_profile(struct export *export, const char *user)
 {
     struct columba_future *future = columba_profiles(export->tool->client, &user, 1, NULL);
-    const bool is_good = columba_future_wait(future) == COLUMBA_ERROR_NOT_SUPPORTED ||
-                         tool_wait(export->tool, future, "reading the profile of %s", user);
+    const bool is_good = tool_wait(export->tool, future, "reading the profile of %s", user);
     const struct columba_profile_list *list = columba_future_profiles(future);
     json_t *profile = list != NULL ? profile_to_json(list->profiles) : NULL;
     if (json_object_size(profile) > 1) {

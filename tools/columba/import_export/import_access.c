@@ -6,14 +6,12 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "tools/columba/import_export/import_misreads.h"
 #include "tools/import/alignment/chat_history.h"
 #include "tools/import/alignment/chat_renames.h"
 #include "tools/import/chat_options.h"
 #include "tools/import/text_repair.h"
 
 struct search {
-    const struct chat_log *log;
     const struct chat_conversation *conversation;
     bool is_found;
 };
@@ -21,9 +19,8 @@ struct search {
 static bool unexported_seek(void *user, const struct columba_message *stored)
 {
     struct search *search = user;
-    search->is_found = !stored->is_deleted &&
-                       chat_message_find(search->conversation, &stored->id) == NULL &&
-                       !import_misreads_is_event(search->log, search->conversation, stored);
+    search->is_found =
+        !stored->is_deleted && chat_message_find(search->conversation, &stored->id) == NULL;
     return !search->is_found;
 }
 
@@ -31,7 +28,7 @@ static bool unexported_find(struct import_access *access,
                             const struct chat_conversation *conversation)
 {
     const struct chat_period period = {conversation->from_ms, conversation->until_ms};
-    struct search search = {.log = access->log, .conversation = conversation};
+    struct search search = {.conversation = conversation};
     const bool is_read =
         chat_history_visit(access->tool, conversation->name, period, unexported_seek, &search);
     access->has_unexported = search.is_found;
@@ -139,20 +136,8 @@ bool import_access_check(struct import_access *access, struct chat_conversation 
         !unexported_find(access, conversation)) {
         return false;
     }
-    if (conversation->until_ms > 0) {
-        return true;
-    }
-    json_t *leavers = import_misreads_leavers(access->log, conversation->name);
-    const char *name;
-    const json_t *unused;
-    json_object_foreach(leavers, name, unused)
-    {
-        json_object_del(access->members.absent, name);
-    }
-    conversation_judge(access, conversation->name);
-    if (leavers != NULL && json_object_update(access->members.former, leavers) != 0) {
-        tool_say(access->tool, "out of memory");
-        return false;
+    if (conversation->until_ms == 0) {
+        conversation_judge(access, conversation->name);
     }
     return true;
 }

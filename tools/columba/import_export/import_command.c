@@ -109,9 +109,6 @@ static enum tool_exit run(struct import_plan *plan, struct chat_options *options
     if (!choices_parse(plan, way)) {
         return TOOL_USAGE;
     }
-    if (way->is_live && options->misread) {
-        return tool_wrong(tool, "--misread does not apply with --live");
-    }
     if (way->admits_senders && (!way->is_live || way->is_dry || options->membership.others)) {
         return tool_wrong(
             tool, "--all-senders applies only with --live, and without --dry-run or --not-member");
@@ -131,11 +128,9 @@ static enum tool_exit run(struct import_plan *plan, struct chat_options *options
         if (options->membership.members || options->membership.others) {
             return tool_wrong(tool, "--member and --not-member apply only to WhatsApp exports");
         }
-        if (way->readers || way->overlap || options->misread || options->user_names ||
-            options->channel_names) {
+        if (way->readers || way->overlap || options->user_names || options->channel_names) {
             return tool_wrong(
-                tool,
-                "--readers, --overlap, --misread and the --rename options apply only to chat logs");
+                tool, "--readers, --overlap and the --rename options apply only to chat logs");
         }
         return full_import(tool, tool->arguments[0], way->is_dry);
     }
@@ -164,8 +159,6 @@ static enum tool_exit run(struct import_plan *plan, struct chat_options *options
     plan->report.tells_names = way->is_dry || options->makes_names;
     plan->flight =
         (struct flight){.client = tool->client, .calls_max = CALLS_MAX, .bytes_max = BYTES_MAX};
-    plan->misreads =
-        (struct import_misreads){.tool = tool, .log = &plan->log, .flight = &plan->flight};
     if (!import_plan_check(plan)) {
         return TOOL_FAILED;
     }

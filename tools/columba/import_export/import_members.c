@@ -58,7 +58,8 @@ static bool stored_add(struct tool *tool, void *names, const struct columba_memb
     return name_add(tool, names, member->name, json_integer((json_int_t)member->joined_at_ms));
 }
 
-json_t *import_members_list(struct tool *tool, const char *conversation)
+/* NULL: failed (reported). */
+static json_t *import_members_list(struct tool *tool, const char *conversation)
 {
     json_t *names = json_object();
     if (!command_each_member(tool, conversation, NULL, stored_add, names)) {

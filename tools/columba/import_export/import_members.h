@@ -24,8 +24,6 @@ bool import_members_may_be_all(const struct chat_log *log,
 /* Names every one of the users, who are the keys, in as many messages as that takes. */
 void import_users_report(struct tool *tool, const char *conversation, json_t *users,
                          void (*say)(struct tool *tool, const char *format, ...), const char *what);
-/* Like `stored` above, and the caller's to free. NULL: failed (reported). */
-json_t *import_members_list(struct tool *tool, const char *conversation);
 
 /* These return false after a reported failure. */
 

@@ -46,29 +46,6 @@ static void conversation_rename(struct naming *naming, const char *name)
     }
 }
 
-/* ---- Slack ---- */
-
-/* 0.1.0 names a direct conversation "ann, ben", in the export's order. */
-static void slack_conversation_find(struct naming *naming)
-{
-    const struct chat_conversation *conversation = naming->conversation;
-    const char *former = conversation->settings.former_name;
-    const char *other = NULL;
-    char pair[NAME_BYTES];
-    for (size_t i = 0; i < conversation->member_count; i++) {
-        const struct chat_member *member = &conversation->members[i];
-        other = member->has_left || member->name == conversation->owner ? other : member->name;
-    }
-    if (other != NULL && conversation->members_are_all && conversation->owner != NULL &&
-        strncmp(conversation->name, "direct:", strlen("direct:")) == 0) {
-        const int size = snprintf(pair, sizeof(pair), "%s, %s", conversation->owner, other);
-        former = size < NAME_BYTES ? pair : NULL;
-    }
-    if (former != NULL && conversation_exists(naming, former)) {
-        conversation_rename(naming, former);
-    }
-}
-
 /* ---- Telegram's chats ---- */
 
 static bool page_has_message(const struct naming *naming, const struct columba_history_page *page)
@@ -175,8 +152,6 @@ static void conversation_find(struct naming *naming)
             json_object_get(naming->log->renames, "conversations"), conversation->name));
         conversation->exported_name = name != NULL ? conversation->name : NULL;
         conversation->name = name != NULL ? name : conversation->name;
-    } else if (strcmp(naming->log->format, "slack") == 0) {
-        slack_conversation_find(naming);
     } else if (strcmp(naming->log->format, "telegram") == 0) {
         telegram_conversation_find(naming);
     }

@@ -2,7 +2,6 @@
  * Continues a history under the names that it is stored with, where an export has other ones.
  *
  * A Telegram chat or user has an id in its name, and may have been renamed since the last export.
- * Earlier releases give some of Slack's conversations other names.
  */
 #ifndef COLUMBA_TOOLS_IMPORT_NAMES_H
 #define COLUMBA_TOOLS_IMPORT_NAMES_H

@@ -25,9 +25,7 @@ static bool part_check(struct import_plan *plan)
     }
     for (size_t i = 0; i < plan->log.conversation_count; i++) {
         struct chat_conversation *conversation = &plan->log.conversations[i];
-        if (is_compared &&
-            (!import_misreads_check(&plan->misreads, conversation, &plan->access.questions) ||
-             !import_access_check(&plan->access, conversation))) {
+        if (is_compared && !import_access_check(&plan->access, conversation)) {
             return false;
         }
         if (!import_report_add(&plan->report, &plan->access, conversation)) {

@@ -1,12 +1,11 @@
 /*
  * What an import would do. The whole input is compared with what is stored (import_names.h), and
- * nothing is written if that would store messages twice (import_repeats.h), show them to the
- * wrong users (import_access.h) or delete some unasked (import_misreads.h). A dry run ends here.
+ * nothing is written if that would store messages twice (import_repeats.h) or show them to the
+ * wrong users (import_access.h). A dry run ends here.
  */
 #ifndef COLUMBA_TOOLS_IMPORT_PLAN_H
 #define COLUMBA_TOOLS_IMPORT_PLAN_H
 
-#include "tools/columba/import_export/import_misreads.h"
 #include "tools/columba/import_export/import_repeats.h"
 #include "tools/columba/import_export/import_report.h"
 #include "tools/common/flight.h"
@@ -16,7 +15,6 @@ struct import_plan {
     struct chat_log log;
     struct flight flight;
     struct import_access access;
-    struct import_misreads misreads;
     enum import_overlap overlap;
     struct import_report report;
 };

@@ -52,11 +52,6 @@ bool import_profiles(struct tool *tool, const struct chat_log *log, uint64_t *ou
         }
         struct columba_future *future =
             columba_merge(tool->client, batch.records, batch.count, NULL);
-        if (future != NULL && columba_future_wait(future) == COLUMBA_ERROR_NOT_SUPPORTED) {
-            tool_warn(tool, "display names were skipped: %s", columba_future_error(future)->text);
-            columba_future_destroy(future);
-            break;
-        }
         const bool is_merged = tool_wait(tool, future, "importing profiles");
         columba_future_destroy(future);
         if (!is_merged) {

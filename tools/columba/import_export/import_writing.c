@@ -36,8 +36,6 @@ struct import {
     bool *is_channel; /* of each conversation */
     uint64_t progress;
     bool is_aborted;
-    bool lacks_fields; /* the cluster's format does */
-    bool must_create_again;
     bool is_step_shown; /* by the bar; a file in parts has one bar, for its messages */
     struct columba_import_inbox rows[BATCH_ROWS]; /* of step 4, not yet sent */
     size_t row_owners[BATCH_ROWS];
@@ -148,12 +146,6 @@ static void create_landed(struct flight *flight, struct columba_future *future, 
     struct job *job = user;
     struct import *import = job->import;
     const struct chat_conversation *conversation = &import->log->conversations[job->conversation];
-    if (columba_future_code(future) == COLUMBA_ERROR_NOT_SUPPORTED && !import->lacks_fields &&
-        conversation->settings.source) {
-        import->must_create_again = true;
-        free(job);
-        return;
-    }
     if (columba_future_code(future) != COLUMBA_ERROR_OK || conversation->exists ||
         !has_settings(conversation)) {
         job_landed(flight, future, job);
@@ -244,7 +236,7 @@ static void create_conversation(struct import *import, size_t number, const char
                                                {0}};
     const struct columba_conversation_new create = {
         .size = sizeof(create),
-        .fields = conversation->settings.source && !import->lacks_fields ? fields : NULL,
+        .fields = conversation->settings.source ? fields : NULL,
         .name = conversation->name,
         .members = names,
         .member_count = count,
@@ -253,18 +245,6 @@ static void create_conversation(struct import *import, size_t number, const char
     };
     submit(import, columba_conversation_create(import->flight->client, &create, NULL),
            count * COLUMBA_ID_TEXT_BYTES, number, 1, create_landed);
-}
-
-static void misreads_step(struct import *import,
-                          bool (*step)(const struct import_misreads *misreads,
-                                       const struct chat_conversation *conversation))
-{
-    for (size_t i = 0; i < import->log->conversation_count && !import->is_aborted; i++) {
-        if (!import->has_failed[i] &&
-            !step(&import->plan->misreads, &import->log->conversations[i])) {
-            import->has_failed[i] = true;
-        }
-    }
 }
 
 static void lookup_landed(struct flight *flight, struct columba_future *future, void *user)
@@ -328,8 +308,7 @@ static void source_landed(struct flight *flight, struct columba_future *future, 
 {
     struct job *job = user;
     (void)flight;
-    if (columba_future_code(future) != COLUMBA_ERROR_OK &&
-        columba_future_code(future) != COLUMBA_ERROR_NOT_SUPPORTED) {
+    if (columba_future_code(future) != COLUMBA_ERROR_OK) {
         tool_warn(job->import->tool, "importing %s: cannot store its Slack id: %s",
                   job->import->log->conversations[job->conversation].name,
                   columba_future_error(future)->text);
@@ -344,8 +323,7 @@ static void source_add(struct import *import, size_t number,
     const struct chat_conversation *conversation = &import->log->conversations[number];
     struct columba_attribute fields[COLUMBA_FIELDS_MAX + 2] = {
         {IMPORT_SOURCE_FIELD, conversation->settings.source}};
-    if (!conversation->settings.source || conversation->message_count == 0 ||
-        import->lacks_fields) {
+    if (!conversation->settings.source || conversation->message_count == 0) {
         return;
     }
     for (size_t i = 0; stored->fields[i].name; i++) {
@@ -615,14 +593,9 @@ static bool import_part(struct import *import)
     if (import->log->is_rewound && !import_plan_align(import->plan)) {
         return false;
     }
-    misreads_step(import, import_misreads_correct);
     if (count > 0) {
         prepare_conversations(import);
         create_conversations(import);
-        if (import->must_create_again && !import->lacks_fields) {
-            import->lacks_fields = true;
-            create_conversations(import);
-        }
         remove_members(import);
         find_channels(import);
     }
@@ -631,7 +604,6 @@ static bool import_part(struct import *import)
         import_columns(import);
     }
     import_inboxes(import);
-    misreads_step(import, import_misreads_vacate);
     import->plan->report.failed += count_failed(import);
     return true;
 }

@@ -8,7 +8,6 @@
  *      have (chat_columns.h)
  *   4. the members' inbox rows: newest message and read position; then what a table leaves
  *      unread (import_states.h)
- * Corrections (import_misreads.h) come before the first step and after the last.
  * The users' profiles follow the last part (import_profiles.h).
  *
  * Each step may be repeated without an effect, so an import that broke off is simply run again;

@@ -70,7 +70,7 @@ static void presence_note(const struct chat_stamp *stamp, struct chat_message *m
     }
     message->is_present = true;
     const bool may_differ =
-        message->may_be_uploaded || message->may_lack_mentions || message->other_text_hash != 0;
+        message->may_be_uploaded || message->may_lack_mentions || message->variant_hash != 0;
     const bool is_equal =
         may_differ && stored->has_text && chat_message_has_text(message, stored->text_hash);
     message->is_stored |=
@@ -198,10 +198,6 @@ static void sameness_note(const struct walk *walk, const struct columba_message 
     message->is_stored = chat_message_difference(&expected, stored) == NULL &&
                          (stored->edit_number > 0 || stored->type == COLUMBA_TYPE_SECURE ||
                           stored->is_encrypted == (walk->alignment->tool->key_file != NULL));
-    message->has_misread_text =
-        message->is_stored && message->has_foreign_id && message->other_text_hash != 0 &&
-        stored->edit_number == 0 &&
-        XXH3_64bits(stored->body, stored->body_bytes) == message->other_text_hash;
     if (!message->is_stored || message->file == 0 || stored->edit_number > 0) {
         return;
     }

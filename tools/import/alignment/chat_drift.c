@@ -104,8 +104,8 @@ static void line_correct(struct drift *drift, struct chat_message *line, const s
     const bool is_reworded = (likeness == LIKE_ESSENCE || likeness == LIKE_RENAMED) &&
                              !chat_message_has_text(line, twin->stored.text_hash);
     if (is_reworded) {
-        line->legacy_hash = chat_id_hash(&twin->stored.id);
-        line->legacy_text_hash = twin->stored.text_hash;
+        line->twin_hash = chat_id_hash(&twin->stored.id);
+        line->twin_text_hash = twin->stored.text_hash;
         line->may_lack_mentions = true;
     }
     drift->corrected += is_reworded || line->ts_ms != twin->time_ms;

@@ -155,8 +155,8 @@ static void meet_by_text(struct placing *placing)
     for (size_t i = 0; i < stamp->count; i++) {
         struct chat_message *message = &stamp->messages[i];
         size_t met = placing->met[i];
-        if (met == NONE && message->legacy_text_hash != 0 && !message->has_foreign_id) {
-            met = equal_find(placing, message, message->legacy_hash, 0);
+        if (met == NONE && message->twin_text_hash != 0 && !message->has_foreign_id) {
+            met = equal_find(placing, message, message->twin_hash, 0);
             /* Nodes would report the new text as different. */
             message->is_stored = met != NONE && !stamp->stored[met].has_other_key;
         }

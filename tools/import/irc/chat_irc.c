@@ -19,7 +19,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
-#include <unistr.h>
 
 #include "base/utf8.h"
 #include "tools/import/chat_format.h"
@@ -44,7 +43,6 @@ struct irc {
     bool is_day_start; /* so 12:05 is just after midnight */
     int64_t last_ms;
     struct text_buffer converted;
-    struct text_buffer legacy_text;
 };
 
 struct irc_stamp {
@@ -322,18 +320,6 @@ static bool is_status(const char *text)
                    text, FNM_EXTMATCH) == 0;
 }
 
-bool chat_irc_is_event(const char *sender, const char *text)
-{
-    /* The start of a line decides whether it is a status. */
-    char line[2 * NICK_BYTES];
-    if (strncmp(text, "/me ", strlen("/me ")) != 0) {
-        return false;
-    }
-    text += strlen("/me ");
-    snprintf(line, sizeof(line), "%s %s", sender, text);
-    return is_event(text) || is_status(line);
-}
-
 /* Nick and text of what stands behind a stamp; an action is "/me …". False: it is no message. */
 static bool take_message(const char *text, char *out_nick, const char **out_text, bool *out_action)
 {
@@ -389,30 +375,6 @@ static bool message_parse(const char *text, char *out_nick, const char **out_tex
            take_message(text, out_nick, out_text, out_action);
 }
 
-/* Sets irc->legacy_text: 0.1.0 keeps colour codes, and assumes Latin-1. False: no memory. */
-static bool legacy_text_find(struct irc *irc, const char *line)
-{
-    char nick[NICK_BYTES];
-    const char *said;
-    bool is_action;
-    const char *rest = take_stamp(irc, line, &(struct irc_stamp){0});
-    struct text_buffer *text = &irc->legacy_text;
-    text->size = 0;
-    if (!rest || !message_parse(rest, nick, &said, &is_action)) {
-        return true;
-    }
-    text_buffer_append(text, slice_of_text(is_action ? "/me " : ""));
-    if (utf8_is_valid(slice_of_text(line))) {
-        return text_buffer_append(text, slice_of_text(said));
-    }
-    for (; *said; said++) {
-        uint8_t bytes[2];
-        int size = u8_uctomb(bytes, (uint8_t)*said, sizeof(bytes));
-        text_buffer_append(text, slice_of(bytes, (size_t)size));
-    }
-    return !text->is_out_of_memory;
-}
-
 /* False: no memory. */
 static bool take_stamped(struct irc *irc, uint64_t line, const struct irc_stamp *stamp,
                          const char *text)
@@ -430,9 +392,6 @@ static bool take_stamped(struct irc *irc, uint64_t line, const struct irc_stamp 
     }
     bool is_known = find_time(irc, stamp, &ts_ms);
     if (!message_parse(text, nick, &said, &is_action)) {
-        if (is_known && is_action) {
-            chat_reading_event(reading, ts_ms);
-        }
         chat_reading_leave_out(reading, line, "an event (a join, a part, a mode)");
         return true;
     }
@@ -451,11 +410,9 @@ static bool take_stamped(struct irc *irc, uint64_t line, const struct irc_stamp 
         snprintf(action, sizeof(action), "/me %s", said);
         said = action;
     }
-    const char *legacy = irc->legacy_text.size > 0 ? irc->legacy_text.bytes : said;
     const struct chat_entry entry = {.conversation = slice_of_text(irc->conversation),
                                      .sender = slice_of_text(nick),
                                      .text = slice_of_text(said),
-                                     .legacy_text = slice_of_text(legacy),
                                      .ts_ms = ts_ms,
                                      .line = line};
     /* HexChat writes its many status lines, in the user's language, exactly as it writes actions.
@@ -519,9 +476,8 @@ static bool take_line(struct irc *irc, uint64_t number, char *line, size_t size)
     while (size > 0 && line[size - 1] == '\r') {
         line[--size] = '\0';
     }
-    const bool has_legacy_text = legacy_text_find(irc, line);
     chat_line_strip_nul(line, size);
-    const char *text = has_legacy_text ? as_utf8(irc, line, formatting_strip(line), number) : NULL;
+    const char *text = as_utf8(irc, line, formatting_strip(line), number);
     if (!text) {
         return chat_reading_fail(irc->reading, "out of memory");
     }
@@ -577,20 +533,6 @@ static void keep_channel(char *name)
     if (size > 0) {
         name[size] = '\0';
     }
-}
-
-/* The stored conversations of earlier releases are named after years and rotated files. */
-static bool name_find(struct irc *irc)
-{
-    char former[COLUMBA_NAME_MAX_BYTES + 1];
-    memcpy(former, irc->conversation, sizeof(former));
-    if (irc->reading->options->misreads != CHAT_MISREADS_KEEP &&
-        !irc_archive_name(irc->reading, irc->conversation)) {
-        return false;
-    }
-    keep_channel(former);
-    keep_channel(irc->conversation);
-    return chat_reading_former(irc->reading, irc->conversation, former);
 }
 
 /* A private chat has the other person's name, in everybody's logs. Folders that are named by
@@ -654,8 +596,11 @@ static bool begin(struct irc *irc)
     if (!chat_conversation_name(irc->reading, irc->conversation)) {
         return false;
     }
-    if (!options->conversation && !name_find(irc)) {
-        return false;
+    if (!options->conversation) {
+        if (!irc_archive_name(irc->reading, irc->conversation)) {
+            return false;
+        }
+        keep_channel(irc->conversation);
     }
     if (options->date) {
         take_date(options->date, &irc->day);
@@ -686,7 +631,6 @@ bool chat_irc_read(struct chat_reading *reading)
         } else if (result == LINE_OK && !take_line(&irc, lines.number, line, size)) {
             line_reader_close(&lines);
             free(irc.converted.bytes);
-            free(irc.legacy_text.bytes);
             return false;
         }
     }
@@ -695,6 +639,5 @@ bool chat_irc_read(struct chat_reading *reading)
     }
     line_reader_close(&lines);
     free(irc.converted.bytes);
-    free(irc.legacy_text.bytes);
     return !is_failed;
 }

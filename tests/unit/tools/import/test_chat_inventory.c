@@ -265,7 +265,6 @@ static void a_folder_of_slack_may_have_its_channels_id(void **state)
         has(0, "хор", "ann@1:|");
         assert_int_equal(chat.conversations[0].member_count, 2);
         assert_int_equal(chat.conversations[0].settings.kind, COLUMBA_KIND_GROUP);
-        assert_string_equal(chat.conversations[0].settings.former_name, "C7");
         assert_int_equal(chat.messages[0].type, COLUMBA_TYPE_FILE);
     }
 }
