@@ -9,11 +9,12 @@ columba_library(columba_tool
     LIBS libcolumba columba_base columba_popt PkgConfig::JANSSON PkgConfig::ZLIB PkgConfig::XXHASH
          PkgConfig::SQLITE ${CMAKE_DL_LIBS})
 
-# Neither library is linked into the programs: libarchive is loaded on first use, and ICU only
-# supplies a table. Its generator is built without sanitizers.
-pkg_check_modules(ARCHIVE REQUIRED libarchive)
+pkg_check_modules(ARCHIVE REQUIRED IMPORTED_TARGET libarchive)
+target_link_libraries(columba_tool PUBLIC PkgConfig::ARCHIVE)
+
+# ICU is not linked into the programs, and only supplies a table. Its generator is built without
+# sanitizers.
 pkg_check_modules(ICU REQUIRED IMPORTED_TARGET icu-i18n icu-uc)
-target_include_directories(columba_tool PRIVATE ${ARCHIVE_INCLUDE_DIRS})
 add_executable(locale_generator dates/generator/main.c)
 target_include_directories(locale_generator PRIVATE ${PROJECT_SOURCE_DIR})
 target_link_libraries(locale_generator PRIVATE PkgConfig::ICU ${UNISTRING_LIBRARY})

@@ -5,7 +5,10 @@ Exports go in as they are delivered.
 The files in tables/ hold the same rows, as Cassandra 5.0.4 with cqlsh 6.2.2 and PostgreSQL 15 wrote them.
 
   $ cp -r "$TRANSCRIPTS/tables/." .; chat=12345678-90ab-4def-9234-567890abcdef
-  $ quietly columba import cqlsh-bare.csv
+  $ columba import cqlsh-bare.csv
+  ! columba: cqlsh-bare.csv: cannot tell what the backslashes mean, first in line 1: pass --dialect standard (they are text), cqlsh, cqlsh-old, dsbulk, postgres-text or mysql
+  [2]
+  $ quietly columba import cqlsh-bare.csv --dialect cqlsh
   $ command columba export $chat 2>/dev/null | jq -a '.text // empty'
   "plain"
   "say \"hi\""
@@ -23,7 +26,7 @@ The files in tables/ hold the same rows, as Cassandra 5.0.4 with cqlsh 6.2.2 and
   ""
   "q83vEjRWeJA+/w=="
   "\""
-  $ for file in cqlsh-split postgres.csv postgres.tsv; do command columba verify $file 2>/dev/null; done
+  $ for file in cqlsh-split:cqlsh postgres.csv:standard postgres.tsv:postgres-text; do command columba verify ${file%:*} --dialect ${file#*:} 2>/dev/null; done
   16 messages, 0 missing, 0 extra, 0 different
   16 messages, 0 missing, 0 extra, 0 different
   16 messages, 0 missing, 0 extra, 0 different
@@ -67,7 +70,7 @@ Archives, also through a pipe and in an ASCII locale. Other files in them are no
 
 What expands too much is rejected, whether or not it declares its size.
 
-  $ printf '%4000000s' >blank.txt; gzip <blank.txt >gz; xz -0 <blank.txt >xz
+  $ printf '%999999s\n' '' '' '' '' >blank.txt; gzip <blank.txt >gz; xz -0 <blank.txt >xz
   $ for kind in gz xz; do cat $(yes $kind | head -n 25) >blank.txt.$kind; done
   $ truncate -s 1G sparse.txt; tar --sparse -cf blank.tar sparse.txt
   $ for file in blank.tar blank.txt.gz blank.txt.xz; do check $file; done
@@ -75,7 +78,7 @@ What expands too much is rejected, whether or not it declares its size.
   ! columba: blank.txt.gz: it expands too much (by default 200 times, plus 64 MiB); if you trust it, raise --max-expansion
   ! columba: blank.txt.xz: cannot unpack the archive: it expands too much (by default 200 times, plus 64 MiB); if you trust it, raise --max-expansion
   [2]
-  $ check blank.txt.gz --max-expansion 2000 | grep -c 'longer than 2 MiB'
+  $ check blank.txt.gz --max-expansion 2000 | grep -c 'contains no messages'
   1
 
 A file that exceeds the memory is imported in parts. An import that got halfway sends only the rest.
@@ -121,4 +124,4 @@ Wrong options.
   ! columba: --separator must be one ASCII character, or tab, not 'ab'
   ! columba: --date-order must be dmy, mdy or ymd, not 'dym'
   ! columba: --content-encoding must be text, hex or base64, not 'rot13'
-  ! columba: all.csv: unknown encoding 'none'; iconv --list shows the known ones
+  ! columba: all.csv: --encoding: unknown encoding 'none'; iconv --list shows the known ones

@@ -16,7 +16,7 @@ and by DSBulk 1.10.0, with unload -k chat -t TABLE -url dsbulk/TABLE.
 
 The status alone. In a group, it holds for everybody but the sender.
 
-  $ columba import cqlsh/messages.csv | head -n 1
+  $ columba import cqlsh/messages.csv --dialect cqlsh | head -n 1
   11 messages in 3 conversations with 7 members; 0 bad lines, 0 conversations failed
   $ unread ann bob cy; receipts pair; receipts team
   ann team=1 done=0 pair=0
@@ -24,41 +24,41 @@ The status alone. In a group, it holds for everybody but the sender.
   cy team=1 done=0
   bob=read ann=read bob=delivered bob=sent bob=sent
   bob=read,cy=read ann=read,cy=read ann=delivered,bob=delivered bob=sent,cy=sent
-  $ columba verify cqlsh/messages.csv; columba verify dsbulk/messages --format json
+  $ columba verify cqlsh/messages.csv --dialect cqlsh; columba verify dsbulk/messages --dialect dsbulk --format json
   11 messages, 0 missing, 0 extra, 0 different
   {"messages":11,"missing":0,"extra":0,"different":0,"conversations":3,"bad_lines":0,"unsealed":0,"unchecked":0,"states_different":0}
 
 A repeated import changes nothing.
 
   $ command columba export --all 2>/dev/null | grep '"record"' >before
-  $ quietly columba import dsbulk/messages; command columba export --all 2>/dev/null | grep '"record"' | diff before -; grep -c '"unread"' before
+  $ quietly columba import dsbulk/messages --dialect dsbulk; command columba export --all 2>/dev/null | grep '"record"' | diff before -; grep -c '"unread"' before
   4
 
 Nor does it undo what a user has read since, which verify then reports.
 
   $ quietly columba mark-read --user bob --conversation pair --up-to $(id_of pair 'Two\nlines' 2>/dev/null)
-  $ quietly columba import cqlsh/messages.csv; unread bob; receipts pair
+  $ quietly columba import cqlsh/messages.csv --dialect cqlsh; unread bob; receipts pair
   bob team=2 pair=1
   bob=read ann=read bob=read bob=read bob=sent
-  $ columba verify cqlsh/messages.csv
+  $ columba verify cqlsh/messages.csv --dialect cqlsh
   11 messages, 0 missing, 0 extra, 0 different; 1 members have other receipts or unread counts
   ! columba: pair: member 'bob': has read more than in the file
   [2]
 
 A later export moves the state forward.
 
-  $ sed 's/,sent/,delivered/' cqlsh/messages.csv >later.csv; columba verify later.csv
+  $ sed 's/,sent/,delivered/' cqlsh/messages.csv >later.csv; columba verify later.csv --dialect cqlsh
   11 messages, 0 missing, 0 extra, 0 different; 3 members have other receipts or unread counts
   ! columba: pair: member 'bob': has read more than in the file
   ! columba: team: member 'cy': has received less than in the file
   ! columba: team: member 'bob': has received less than in the file
   [2]
-  $ quietly columba import later.csv; receipts pair
+  $ quietly columba import later.csv --dialect cqlsh; receipts pair
   bob=read ann=read bob=read bob=read bob=delivered
 
 The table of inboxes has a count for each member, also for Dee, who never wrote. Bob's older row does not count.
 
-  $ fresh; columba import dsbulk/messages --inbox dsbulk/user_inbox | head -n 1
+  $ fresh; columba import dsbulk/messages --dialect dsbulk --inbox dsbulk/user_inbox | head -n 1
   11 messages in 3 conversations with 8 members; 0 bad lines, 0 conversations failed
   $ unread ann bob cy dee; receipts team
   ann team=0 done=0 pair=0
@@ -66,7 +66,7 @@ The table of inboxes has a count for each member, also for Dee, who never wrote.
   cy team=2 done=0
   dee team=4
   bob=read,cy=read,dee=delivered ann=read,cy=delivered,dee=delivered ann=read,bob=read,dee=delivered bob=sent,cy=sent,dee=sent
-  $ columba verify cqlsh/messages.csv --inbox cqlsh/user_inbox.csv
+  $ columba verify cqlsh/messages.csv --dialect cqlsh --inbox cqlsh/user_inbox.csv
   11 messages, 0 missing, 0 extra, 0 different
 
 It needs no status. A count does not cover messages that are later than its row.
@@ -82,10 +82,10 @@ It needs no status. A count does not cover messages that are later than its row.
 
 With --all-read, nothing is unread. Only a verify with the same option agrees.
 
-  $ fresh; quietly columba import cqlsh/messages.csv --all-read; unread bob; receipts pair
+  $ fresh; quietly columba import cqlsh/messages.csv --dialect cqlsh --all-read; unread bob; receipts pair
   bob team=0 pair=0
   bob=read ann=read bob=read bob=read bob=read
-  $ columba verify cqlsh/messages.csv --all-read; columba verify cqlsh/messages.csv
+  $ columba verify cqlsh/messages.csv --dialect cqlsh --all-read; columba verify cqlsh/messages.csv --dialect cqlsh
   11 messages, 0 missing, 0 extra, 0 different
   11 messages, 0 missing, 0 extra, 0 different; 4 members have other receipts or unread counts
   ! columba: pair: member 'bob': has read more than in the file
@@ -147,14 +147,14 @@ An unread message stops counting when it expires.
 
 The same holds in a channel, where later messages count too.
 
-  $ fresh 'fanout_members_max: 2'; quietly columba import cqlsh/messages.csv --inbox cqlsh/user_inbox.csv
+  $ fresh 'fanout_members_max: 2'; quietly columba import cqlsh/messages.csv --dialect cqlsh --inbox cqlsh/user_inbox.csv
   $ command columba --format json conversation show team | gojq .is_channel; unread ann bob cy dee
   true
   ann team=0 done=0 pair=0
   bob team=1 pair=3
   cy team=2 done=0
   dee team=4
-  $ columba verify cqlsh/messages.csv --inbox cqlsh/user_inbox.csv
+  $ columba verify cqlsh/messages.csv --dialect cqlsh --inbox cqlsh/user_inbox.csv
   11 messages, 0 missing, 0 extra, 0 different
   $ quietly columba send --from ann --to team more; eventually says 'team +5' columba inbox dee
   $ quietly columba mark-read --user dee --conversation team; unread dee
@@ -162,12 +162,12 @@ The same holds in a channel, where later messages count too.
 
 A table of inboxes that cannot be used stops the import before it writes.
 
-  $ fresh; try() { printf '%s\n' "$@" >bad.csv; columba import cqlsh/messages.csv --inbox bad.csv; }
+  $ fresh; try() { printf '%s\n' "$@" >bad.csv; columba import cqlsh/messages.csv --dialect cqlsh --inbox bad.csv; }
   $ try user_id,conversation_id,unread_count bob,pair,many
   ! columba: cqlsh/messages.csv: --inbox bad.csv: line 2: unread_count 'many' is not a whole number: correct the row
   [2]
   $ try user_id,conversation_id,unread_count ,pair,1
-  ! columba: cqlsh/messages.csv: --inbox bad.csv: line 2: user_id '' is not a name: correct the row, or see --null and --encoding
+  ! columba: cqlsh/messages.csv: --inbox bad.csv: line 2: user_id '' is not a name: correct the row, or see --null
   [2]
   $ try user_id,conversation_id,unread_count bob,pair
   ! columba: cqlsh/messages.csv: --inbox bad.csv: line 2: the row has fewer fields than the table has columns
@@ -182,7 +182,7 @@ A table of inboxes that cannot be used stops the import before it writes.
   $ try bob,pair,1
   ! columba: cqlsh/messages.csv: --inbox bad.csv: no header has the columns user_id,conversation_id,unread_count: export the table with a header, and with these names; the file begins with bob, pair, 1
   [2]
-  $ columba import cqlsh/messages.csv --inbox nowhere.csv
+  $ columba import cqlsh/messages.csv --dialect cqlsh --inbox nowhere.csv
   ! columba: cqlsh/messages.csv: --inbox nowhere.csv: No such file or directory
   [2]
   $ columba import cqlsh/user_inbox.csv
@@ -190,11 +190,11 @@ A table of inboxes that cannot be used stops the import before it writes.
   ! columba: cqlsh/user_inbox.csv: if this is the table of inboxes, import the table of messages and pass this file with --inbox
   [2]
   $ columba inbox bob
-  $ misused columba import cqlsh/messages.csv --inbox bad.csv --all-read
+  $ misused columba import cqlsh/messages.csv --dialect cqlsh --inbox bad.csv --all-read
   ! columba: --all-read excludes --inbox and --status
-  $ misused columba import cqlsh/messages.csv --inbox bad.csv --live
+  $ misused columba import cqlsh/messages.csv --dialect cqlsh --inbox bad.csv --live
   ! columba: --inbox and --status do not apply with --live
-  $ misused columba import cqlsh/messages.csv --status 1=gone
+  $ misused columba import cqlsh/messages.csv --dialect cqlsh --status 1=gone
   ! columba: --status must be WORD=sent, WORD=delivered or WORD=read, not '1=gone'
   $ said c a 1 x >log.jsonl; misused columba import log.jsonl --format jsonl --inbox bad.csv
   ! columba: --inbox and --status apply only to a table of messages

@@ -2,75 +2,46 @@
 
 #include <archive.h>
 #include <archive_entry.h>
-#include <dlfcn.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <uniconv.h>
 #include <unistd.h>
 
 #include "base/utf8.h"
 
 #define BLOCK_BYTES (64u << 10)
 
-#define ARCHIVE_FUNCTIONS(X)                                                                       \
-    X(read_new)                                                                                    \
-    X(read_free)                                                                                   \
-    X(read_support_filter_gzip)                                                                    \
-    X(read_support_filter_bzip2)                                                                   \
-    X(read_support_filter_xz)                                                                      \
-    X(read_support_filter_zstd)                                                                    \
-    X(read_support_format_zip_seekable)                                                            \
-    X(read_support_format_7zip)                                                                    \
-    X(read_support_format_tar)                                                                     \
-    X(read_support_format_raw)                                                                     \
-    X(read_set_format_option)                                                                      \
-    X(read_header_position)                                                                        \
-    X(filter_bytes)                                                                                \
-    X(entry_hardlink)                                                                              \
-    X(read_open_fd)                                                                                \
-    X(read_next_header)                                                                            \
-    X(read_data)                                                                                   \
-    X(format)                                                                                      \
-    X(filter_code)                                                                                 \
-    X(error_string)                                                                                \
-    X(entry_pathname)                                                                              \
-    X(entry_filetype)                                                                              \
-    X(entry_size)
-
-static struct {
-#define X(name) __typeof__(archive_##name) *(name);
-    ARCHIVE_FUNCTIONS(X)
-#undef X
-} library;
-
-static bool library_load(void)
+/* NULL: no memory. */
+static struct archive *archive_create(void)
 {
-    void *handle = dlopen("libarchive.so.13", RTLD_NOW);
-    void *symbol = handle;
-#define X(name)                                                                                    \
-    symbol = symbol ? dlsym(handle, "archive_" #name) : NULL;                                      \
-    memcpy(&library.name, &symbol, sizeof(symbol));
-    ARCHIVE_FUNCTIONS(X)
-#undef X
-    return symbol != NULL;
+    struct archive *archive = archive_read_new();
+    if (archive) {
+        archive_read_support_filter_bzip2(archive);
+        archive_read_support_filter_xz(archive);
+        archive_read_support_filter_zstd(archive);
+        archive_read_support_format_7zip(archive);
+        archive_read_support_format_tar(archive);
+        archive_read_support_format_raw(archive);
+    }
+    return archive;
 }
 
+/* The head of an archive may well fail to read, so anything counts that is not plain. A log that
+ * starts with a hole looks like an empty tar. */
 bool archive_is_recognised(const char *head, size_t size)
 {
-    static const struct {
-        size_t offset;
-        size_t size;
-        const char *bytes;
-    } magics[] = {{0, 4, "PK\3\4"},    {0, 4, "PK\5\6"},           {0, 4, "7z\xbc\xaf"},
-                  {0, 5, "\3757zXZ"},  {0, 4, "\x28\xb5\x2f\xfd"}, {4, 6, "1AY&SY"},
-                  {257, 6, "ustar\0"}, {257, 8, "ustar  \0"}};
-    for (size_t i = 0; i < sizeof(magics) / sizeof(magics[0]); i++) {
-        if (size >= magics[i].offset + magics[i].size &&
-            memcmp(head + magics[i].offset, magics[i].bytes, magics[i].size) == 0) {
-            return true;
-        }
+    struct archive *archive = size > 0 ? archive_create() : NULL;
+    struct archive_entry *entry;
+    bool is_plain = !archive;
+    if (archive && archive_read_support_format_zip_streamable(archive) == ARCHIVE_OK &&
+        archive_read_open_memory(archive, head, size) == ARCHIVE_OK &&
+        archive_filter_code(archive, 0) == ARCHIVE_FILTER_NONE) {
+        archive_read_next_header(archive, &entry);
+        is_plain = archive_format(archive) == ARCHIVE_FORMAT_RAW || head[0] == '\0';
     }
-    /* RFC 8878, section 3.1.2: a skippable frame, with which pzstd starts. */
-    return size >= 4 && (head[0] & 0xf0) == 0x50 && memcmp(head + 1, "\x2a\x4d\x18", 3) == 0;
+    archive_read_free(archive);
+    return !is_plain;
 }
 
 static bool fail(struct archive_reader *reader, const char *reason)
@@ -93,37 +64,27 @@ static bool bytes_count(struct archive_reader *reader, uint64_t *total, uint64_t
 bool archive_reader_open(struct archive_reader *reader, int fd,
                          const struct input_settings *settings)
 {
-    if (!library_load()) {
-        return fail(reader, "install libarchive13, or unpack it yourself");
-    }
     reader->bytes_max = byte_source_expansion_max(settings, (uint64_t)lseek(fd, 0, SEEK_END));
     lseek(fd, 0, SEEK_SET);
     reader->utf8 = newlocale(LC_CTYPE_MASK, "C.UTF-8", (locale_t)0);
-    struct archive *archive = reader->archive = library.read_new();
+    struct archive *archive = reader->archive = archive_create();
     if (!archive) {
         return fail(reader, "out of memory");
     }
-    library.read_support_filter_gzip(archive);
-    library.read_support_filter_bzip2(archive);
-    library.read_support_filter_xz(archive);
-    library.read_support_filter_zstd(archive);
+    archive_read_support_filter_gzip(archive);
     /* The streaming zip reader would accept a download that broke off between two members. */
-    library.read_support_format_zip_seekable(archive);
-    library.read_support_format_7zip(archive);
-    library.read_support_format_tar(archive);
-    library.read_support_format_raw(archive);
+    archive_read_support_format_zip_seekable(archive);
     /* Otherwise it stops at any block of zeros, and before the checksum of xz, zstd or bzip2. */
-    library.read_set_format_option(archive, "tar", "read_concatenated_archives", "1");
+    archive_read_set_format_option(archive, "tar", "read_concatenated_archives", "1");
     reader->encoding = settings->encoding;
-    return library.read_open_fd(archive, fd, BLOCK_BYTES) == ARCHIVE_OK ||
-           fail(reader, library.error_string(archive));
+    return archive_read_open_fd(archive, fd, BLOCK_BYTES) == ARCHIVE_OK ||
+           fail(reader, archive_error_string(archive));
 }
 
 void archive_reader_close(struct archive_reader *reader)
 {
-    if (reader->archive) {
-        library.read_free(reader->archive);
-    }
+    archive_read_free(reader->archive);
+    free(reader->name);
     if (reader->utf8) {
         freelocale(reader->utf8);
     }
@@ -131,32 +92,30 @@ void archive_reader_close(struct archive_reader *reader)
 
 static bool has_format(const struct archive_reader *reader, int format)
 {
-    return (library.format(reader->archive) & ARCHIVE_FORMAT_BASE_MASK) == format;
+    return (archive_format(reader->archive) & ARCHIVE_FORMAT_BASE_MASK) == format;
 }
 
-/* Returns the name itself if it is not in that encoding either. */
+/* For a name that is not UTF-8. The zip format prescribes CP437 for those. NULL: failed. */
 static const char *name_convert(struct archive_reader *reader, const char *name)
 {
-    const char *usual = has_format(reader, ARCHIVE_FORMAT_ZIP) ? "CP437" : "CP1252";
-    iconv_t converter = iconv_open("UTF-8", reader->encoding ? reader->encoding : usual);
-    if ((intptr_t)converter == -1) {
-        return name;
+    const char *encoding = reader->encoding                         ? reader->encoding
+                           : has_format(reader, ARCHIVE_FORMAT_ZIP) ? "CP437"
+                                                                    : "UTF-8";
+    free(reader->name);
+    reader->name = (char *)u8_strconv_from_encoding(name, encoding, iconveh_error);
+    if (!reader->name) {
+        snprintf(reader->problem, sizeof(reader->problem),
+                 "the name '%.100s' is not valid %.20s: pass --encoding, or unpack the archive",
+                 name, encoding);
     }
-    char *in = (char *)name;
-    char *out = reader->name;
-    size_t in_bytes = strlen(name);
-    size_t out_bytes = sizeof(reader->name) - 1;
-    const bool is_converted = iconv(converter, &in, &in_bytes, &out, &out_bytes) != (size_t)-1;
-    *out = '\0';
-    iconv_close(converter);
-    return is_converted ? reader->name : name;
+    return reader->name;
 }
 
 static const char *entry_name(struct archive_reader *reader, struct archive_entry *entry)
 {
-    const char *name = library.entry_pathname(entry);
+    const char *name = archive_entry_pathname(entry);
     if (has_format(reader, ARCHIVE_FORMAT_RAW)) {
-        if (library.filter_code(reader->archive, 0) == ARCHIVE_FILTER_NONE) {
+        if (archive_filter_code(reader->archive, 0) == ARCHIVE_FILTER_NONE) {
             fail(reader, NULL);
             return NULL;
         }
@@ -172,7 +131,7 @@ static const char *entry_name(struct archive_reader *reader, struct archive_entr
 static void end_check(struct archive_reader *reader)
 {
     if (has_format(reader, ARCHIVE_FORMAT_TAR) &&
-        library.filter_bytes(reader->archive, 0) == library.read_header_position(reader->archive)) {
+        archive_filter_bytes(reader->archive, 0) == archive_read_header_position(reader->archive)) {
         fail(reader, "it is truncated");
     }
 }
@@ -185,14 +144,14 @@ const char *archive_reader_next(struct archive_reader *reader)
     struct archive_entry *entry;
     int status = ARCHIVE_OK;
     while (!name && !reader->problem[0] &&
-           (status = library.read_next_header(reader->archive, &entry)) != ARCHIVE_EOF) {
+           (status = archive_read_next_header(reader->archive, &entry)) != ARCHIVE_EOF) {
         if (status != ARCHIVE_OK && status != ARCHIVE_WARN) {
-            fail(reader, library.error_string(reader->archive));
+            fail(reader, archive_error_string(reader->archive));
         } else if (bytes_count(reader, &reader->declared_bytes,
-                               (uint64_t)library.entry_size(entry) + ARCHIVE_HEAD_BYTES)) {
+                               (uint64_t)archive_entry_size(entry) + ARCHIVE_HEAD_BYTES)) {
             reader->is_link =
-                library.entry_filetype(entry) == AE_IFLNK || library.entry_hardlink(entry);
-            if (reader->is_link || library.entry_filetype(entry) == AE_IFREG) {
+                archive_entry_filetype(entry) == AE_IFLNK || archive_entry_hardlink(entry);
+            if (reader->is_link || archive_entry_filetype(entry) == AE_IFREG) {
                 name = entry_name(reader, entry);
             }
         }
@@ -206,8 +165,8 @@ const char *archive_reader_next(struct archive_reader *reader)
 
 ssize_t archive_reader_read(struct archive_reader *reader, void *out_bytes, size_t size)
 {
-    ssize_t got = library.read_data(reader->archive, out_bytes, size);
+    ssize_t got = archive_read_data(reader->archive, out_bytes, size);
     bool is_ok = got >= 0 ? bytes_count(reader, &reader->read_bytes, (uint64_t)got)
-                          : fail(reader, library.error_string(reader->archive));
+                          : fail(reader, archive_error_string(reader->archive));
     return is_ok ? got : -1;
 }

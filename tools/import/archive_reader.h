@@ -1,13 +1,11 @@
 /*
  * Reads zip, 7z and tar archives, and single files compressed with xz, zstd or bzip2.
  *
- * libarchive is loaded on first use: with its dependencies it would slow the start of every
- * command. Reading fails once the contents exceed byte_source_expansion_max.
+ * Reading fails once the contents exceed byte_source_expansion_max.
  */
 #ifndef COLUMBA_CLIENT_TOOLS_ARCHIVE_READER_H
 #define COLUMBA_CLIENT_TOOLS_ARCHIVE_READER_H
 
-#include <limits.h>
 #include <locale.h>
 
 #include "tools/import/byte_source.h"
@@ -19,8 +17,8 @@
 struct archive_reader {
     struct archive *archive;
     locale_t utf8;
-    const char *encoding; /* of names that are not UTF-8; NULL: the format's default */
-    char name[PATH_MAX];  /* the current one, if it was converted */
+    const char *encoding; /* of names that are not UTF-8; may be NULL */
+    char *name;           /* the current one, if it was converted */
     bool is_link;         /* the current file, which then has no bytes */
     uint64_t bytes_max;
     uint64_t declared_bytes;

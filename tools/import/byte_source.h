@@ -1,10 +1,9 @@
 /*
- * The bytes of a file or of standard input ("-"), plain or gzip (any number of members, one behind
- * the other).
+ * The text of a file or of standard input ("-"), plain or gzip, as valid UTF-8.
  *
- * The end of the compressed data is the end of the file: what follows it and is no gzip member is
- * an error that says how much is not read. A byte order mark at the start of the text is passed
- * over; text in UTF-16, UTF-32 or the encoding of the settings is converted to UTF-8.
+ * A byte order mark declares the encoding. Without one it is that of the settings, or else UTF-8.
+ * Bytes that do not decode are an error, and so is gzip data that is corrupt, truncated, or
+ * followed by other data.
  */
 #ifndef COLUMBA_CLIENT_TOOLS_BYTE_SOURCE_H
 #define COLUMBA_CLIENT_TOOLS_BYTE_SOURCE_H
@@ -34,31 +33,25 @@ struct input_settings {
 struct input_file {
     const char *path;
     const struct input_settings *settings; /* NULL: the defaults */
-    bool is_member;                        /* of an archive */
-    bool is_copy;                          /* it is not at `path`, but in this range of `fd` */
+    bool is_copy;   /* it is not at `path`, but all of `fd`, for one reader at a time */
+    bool is_member; /* of an archive: a copy that is only this range of `fd` */
     int fd;
     uint64_t offset;
     uint64_t size;
 };
 
 struct byte_source {
-    struct input_file file; /* its range shrinks as it is read */
-    int fd;
-    bool is_compressed;
-    bool has_begun;
-    bool may_be_padded; /* with zeros after the compressed data, as tar pads its output */
-    bool at_end;        /* of the file */
-    uint8_t *input;
-    size_t input_begin; /* of what was read and not yet used */
-    size_t input_end;
-    z_stream inflater;
-    uint64_t packed_bytes;
-    uint64_t unpacked_bytes;
-    const char *encoding; /* NULL: no conversion */
+    struct input_file file; /* a member's range shrinks as it is read */
+    gzFile stream;          /* NULL for a member */
+    int fd;                 /* the stream's */
+    bool is_sample;         /* bytes that do not decode are skipped */
+    const char *encoding;   /* NULL until `converter` is open */
     iconv_t converter;
-    char text[4096]; /* decompressed, not yet converted */
-    size_t text_begin;
-    size_t text_end;
+    uint64_t line_feeds;
+    uint64_t carriage_returns;
+    char bytes[16U << 10]; /* decompressed, not yet decoded */
+    size_t begin;
+    size_t end;
     char problem[BYTE_SOURCE_PROBLEM_BYTES];
 };
 
@@ -68,9 +61,13 @@ void byte_source_close(struct byte_source *source);
 /* Up to `size` bytes, which must hold a character (4); 0 at the end; -1: failed, the reason stands
  * in `problem`. */
 ssize_t byte_source_read(struct byte_source *source, void *out_bytes, size_t size);
-/* Reads the start of a file. -1: failed, see `out_problem` (BYTE_SOURCE_PROBLEM_BYTES). */
+/* The start of a file's text, only to recognise its format: what does not decode is left out.
+ * -1: failed, see `out_problem` (BYTE_SOURCE_PROBLEM_BYTES). */
 ssize_t byte_source_head(const struct input_file *file, char *out_bytes, size_t size,
                          char *out_problem);
+/* The same for its bytes, which are decompressed but not decoded. */
+ssize_t byte_source_head_raw(const struct input_file *file, char *out_bytes, size_t size,
+                             char *out_problem);
 /* Reads a gzip file to its end, where its checksum is. Other files pass. */
 bool byte_source_verify(const struct input_file *file, char *out_problem);
 /* How many bytes compressed data of this size may expand to. */

@@ -3,6 +3,7 @@
  */
 #include <inttypes.h>
 #include <jansson.h>
+#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -148,13 +149,6 @@ static bool take_id(struct chat_reading *reading, uint64_t line, const json_t *o
     return true;
 }
 
-static int digit_of(char character)
-{
-    static const char digits[] = "0123456789abcdef";
-    const char *at = character ? strchr(digits, character) : NULL;
-    return at ? (int)(at - digits) : -1;
-}
-
 /* The bytes of a text of digits, in `*out_bytes`, which the caller frees. */
 static bool take_hex(struct chat_reading *reading, uint64_t line, const json_t *object,
                      const char *key, uint8_t **out_bytes, struct slice *out_text)
@@ -163,13 +157,8 @@ static bool take_hex(struct chat_reading *reading, uint64_t line, const json_t *
     size_t size = json_string_length(hex) / 2;
     const char *digits = json_string_value(hex);
     uint8_t *bytes = malloc(size + 1);
-    bool is_good = bytes && json_string_length(hex) % 2 == 0;
-    for (size_t i = 0; is_good && i < size; i++) {
-        int high = digit_of(digits[2 * i]);
-        int low = digit_of(digits[2 * i + 1]);
-        is_good = high >= 0 && low >= 0;
-        bytes[i] = (uint8_t)((unsigned)high << 4 | (unsigned)low);
-    }
+    const bool is_good = bytes && sodium_hex2bin(bytes, size, digits, json_string_length(hex), NULL,
+                                                 NULL, NULL) == 0;
     if (!is_good) {
         chat_reading_bad(reading, line, "\"%s\" must be an even number of hexadecimal digits", key);
     }
@@ -419,10 +408,7 @@ static bool is_document(struct chat_reading *reading, uint64_t line, const char 
 static bool take_line(struct chat_reading *reading, uint64_t line, const char *bytes, size_t size)
 {
     json_error_t error;
-    struct text_buffer converted = {0};
-    struct slice text = slice_of(bytes, size);
-    bool is_utf8 = chat_reading_decode(reading, line, &text, &converted);
-    json_t *object = json_parse_repaired(text, JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL, &error);
+    json_t *object = json_loadb(bytes, size, JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL, &error);
     bool goes_on = true;
     if (json_is_object(object)) {
         normalize(object);
@@ -430,11 +416,9 @@ static bool take_line(struct chat_reading *reading, uint64_t line, const char *b
     } else if (object) {
         chat_reading_bad(reading, line, "not a JSON object");
     } else {
-        chat_reading_bad(reading, line, "not JSON: %s at column %d%s", error.text, error.column,
-                         is_utf8 ? "" : " (see --encoding)");
+        chat_reading_bad(reading, line, "not JSON: %s at column %d", error.text, error.column);
     }
     json_decref(object);
-    free(converted.bytes);
     return goes_on;
 }
 

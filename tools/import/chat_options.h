@@ -65,7 +65,7 @@ struct chat_options {
     {"timezone", 0, POPT_ARG_STRING, &(options)->timezone, 0, \
      "time zone of times without one, such as Europe/Berlin (default UTC)", "ZONE"}, \
     {"encoding", 0, POPT_ARG_STRING, &(options)->encoding, 0, \
-     "text encoding, such as CP1251 (default: UTF-8, UTF-16 or Windows-1252)", "NAME"}, \
+     "text encoding, such as CP1251 (default UTF-8); a byte order mark overrides it", "NAME"}, \
     {"add-edits", 0, POPT_ARG_NONE, &(options)->adds_edits, 0, \
      "whatsapp: treat each version of an edited message as a message of its own", NULL}, \
     {"column", 0, POPT_ARG_ARGV, &(options)->csv.columns, 0, \
@@ -76,7 +76,7 @@ struct chat_options {
      "csv: field separator, or tab (default: detected)", "CHAR"}, \
     {"dialect", 0, POPT_ARG_STRING, &(options)->csv.dialect, 0, \
      "csv: standard, cqlsh, cqlsh-old, dsbulk, postgres-text, mysql or plain (default: " \
-     "detected)", "NAME"}, \
+     "stop if the file has two readings)", "NAME"}, \
     {"null", 0, POPT_ARG_STRING, &(options)->csv.nulls, 0, \
      "csv: words that mean no value, except in the content (default: NULL, NA, None and the " \
      "like)", "WORD,..."}, \

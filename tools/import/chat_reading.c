@@ -155,23 +155,6 @@ static bool own_id(struct slice id, const char *sender, struct columba_id *out_i
     return memcmp(made.bytes, parsed.bytes, sizeof(made.bytes)) == 0;
 }
 
-bool chat_reading_decode(struct chat_reading *reading, uint64_t line, struct slice *text,
-                         struct text_buffer *buffer)
-{
-    if (utf8_is_valid(*text)) {
-        return true;
-    }
-    if (!text_is_windows_1252(*text)) {
-        return false;
-    }
-    if (!text_from_windows_1252(*text, buffer)) {
-        return chat_reading_fail(reading, "out of memory");
-    }
-    reading->converted_line = reading->converted_line ? reading->converted_line : line;
-    *text = slice_of(buffer->bytes, buffer->size);
-    return true;
-}
-
 static bool spool_if_full(struct chat_reading *reading)
 {
     size_t limit = reading->options->memory_bytes;

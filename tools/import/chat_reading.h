@@ -8,14 +8,12 @@
 
 #include "base/slice.h"
 #include "tools/import/chat_log.h"
-#include "tools/import/text_repair.h"
+#include "tools/import/text_buffer.h"
 
 /* A clock may be wrong by this much before a time counts as one of the future. */
 #define CHAT_AHEAD_MAX_MS 60000u
 /* Times below are those of 1973 in milliseconds, and look like seconds. */
 #define CHAT_SECONDS_MAX 100000000000
-#define CHAT_UNKNOWN_ENCODING                                                                      \
-    "the text is neither UTF-8 nor Windows-1252: name its encoding with --encoding"
 
 /* What an entry's media URL is. */
 enum chat_media {
@@ -98,7 +96,6 @@ struct chat_reading {
     uint64_t unordered;
     uint64_t unordered_conversations;
     uint64_t unordered_line;
-    uint64_t converted_line; /* the first one in Windows-1252 */
     bool has_local_times;
     const struct input_file *checked_file; /* chat_media.c: the log that the next is about */
     bool shares_folder;                    /* with another log */
@@ -137,9 +134,6 @@ __attribute__((format(printf, 2, 3))) void chat_reading_note(struct chat_reading
 /* Returns false. Only the first failure is said. */
 __attribute__((format(printf, 2, 3))) bool chat_reading_fail(struct chat_reading *reading,
                                                              const char *format, ...);
-/* Converts Windows-1252 into `buffer`. False: the text is neither that nor UTF-8, and stays. */
-bool chat_reading_decode(struct chat_reading *reading, uint64_t line, struct slice *text,
-                         struct text_buffer *buffer);
 /* False: the evidence does not decide (said). */
 bool chat_reading_date_order(struct chat_reading *reading, const struct date_evidence *evidence,
                              enum date_order *out_order);

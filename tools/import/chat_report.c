@@ -118,12 +118,6 @@ void chat_reading_summarize(struct chat_reading *reading)
                           left->what, left->count, reading->log->unit, left->line);
         left->count = 0;
     }
-    if (reading->converted_line > 0) {
-        chat_reading_note(reading,
-                          "text that is not UTF-8 was read as Windows-1252, first in line %" PRIu64
-                          " (see --encoding)",
-                          reading->converted_line);
-    }
     if (reading->seconds > 0) {
         chat_reading_note(reading,
                           "%" PRIu64 " times are too small for milliseconds and were read as "
@@ -132,5 +126,5 @@ void chat_reading_summarize(struct chat_reading *reading)
     }
     order_report(reading);
     reading->has_local_times = false;
-    reading->converted_line = reading->seconds = reading->unordered = 0;
+    reading->seconds = reading->unordered = 0;
 }

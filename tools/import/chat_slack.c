@@ -17,7 +17,6 @@
  */
 #include <ctype.h>
 #include <fnmatch.h>
-#include <iconv.h>
 #include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
@@ -477,30 +476,11 @@ static bool take_message(struct slack *slack, json_t *message)
 /* ---- folders -----------------------------------------------------------------------------------
  */
 
-/* The listed channel whose name gives this folder's if its UTF-8 is read in that encoding. */
-static const char *channel_misread(const struct slack *slack, const char *folder,
-                                   const char *encoding)
-{
-    char repaired[PATH_MAX] = "";
-    const char *slash = strrchr(folder, '/');
-    char *in = (char *)(slash ? slash + 1 : folder);
-    char *out = mempcpy(repaired, folder, (size_t)(in - folder));
-    size_t in_bytes = strlen(in);
-    size_t out_bytes = sizeof(repaired) - 1 - (size_t)(in - folder);
-    iconv_t converter = iconv_open(encoding, "UTF-8");
-    if ((intptr_t)converter == -1) {
-        return "";
-    }
-    const bool is_converted = iconv(converter, &in, &in_bytes, &out, &out_bytes) != (size_t)-1;
-    iconv_close(converter);
-    return is_converted ? text_of(slack->channels, repaired) : "";
-}
-
 /* Slack does not mark the names in its archive as UTF-8, so unzip programs garble them. Such a
- * folder would lose its list of members. False: it may be any listed channel's (reported). */
-static bool folder_repair(struct slack *slack, const char *folder)
+ * folder would lose its list of members. One whose letters macOS has decomposed is matched.
+ * False: it may be any listed channel's (reported). */
+static bool folder_match(struct slack *slack, const char *folder)
 {
-    static const char *const encodings[] = {"CP437", "CP850", "CP866", "CP1252", "MACINTOSH"};
     char name[NAME_BYTES];
     char normal[NAME_BYTES];
     name_of_folder(slack, folder, name);
@@ -508,17 +488,13 @@ static bool folder_repair(struct slack *slack, const char *folder)
         !chat_name_normalize(name, normal)) {
         return true;
     }
-    const char *channel = json_object_get(slack->listed, normal) ? normal : "";
-    for (size_t i = 0; !channel[0] && i < sizeof(encodings) / sizeof(encodings[0]); i++) {
-        channel = channel_misread(slack, folder, encodings[i]);
-    }
-    if (!channel[0]) {
+    if (!json_object_get(slack->listed, normal)) {
         return chat_reading_fail(slack->reading,
                                  "no list of channels has this folder, whose name may be garbled: "
                                  "import Slack's archive itself, or give the folder its channel's "
                                  "name");
     }
-    json_object_set_new_nocheck(slack->channels, folder, json_string(channel));
+    json_object_set_new_nocheck(slack->channels, folder, json_string(normal));
     return true;
 }
 
@@ -527,7 +503,7 @@ static bool name_day(struct slack *slack)
 {
     char folder[PATH_MAX];
     snprintf(folder, sizeof(folder), "%.*s", folder_bytes(slack) - 1, slack->reading->file->path);
-    if (input_file_matches(slack->reading->file, DAYS) && !folder_repair(slack, folder)) {
+    if (input_file_matches(slack->reading->file, DAYS) && !folder_match(slack, folder)) {
         return false;
     }
     const char *listed = text_of(slack->channels, folder);

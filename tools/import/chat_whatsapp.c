@@ -53,7 +53,6 @@ struct whatsapp {
     char notice_sender[NAME_BYTES]; /* iOS begins with a notice in the name of the chat */
     struct whatsapp_head head;      /* the last one */
     struct text_buffer text;        /* of its message, so far */
-    struct text_buffer converted;
     struct text_buffer caption;
     struct whatsapp_folder folder;
     void (*visit_file)(void *user, struct export_file *file); /* in chat_whatsapp_files_visit */
@@ -68,7 +67,6 @@ struct whatsapp {
     bool is_at_end;
     bool has_crlf;
     bool follows_bare_lf; /* iOS ends messages with CRLF, and lines within them with LF */
-    bool has_unknown_encoding;
     bool has_mixed_forms;
 };
 
@@ -590,17 +588,6 @@ static bool take_line(struct whatsapp *chat, uint64_t number, const char *line)
     return goes_on;
 }
 
-static const char *line_decode(struct whatsapp *chat, uint64_t number, const char *line)
-{
-    struct slice text = slice_of_text(line);
-    if (!chat_reading_decode(chat->reading, number, &text, &chat->converted) &&
-        !chat->has_unknown_encoding) {
-        chat->has_unknown_encoding = true;
-        chat_reading_note(chat->reading, "line %" PRIu64 ": " CHAT_UNKNOWN_ENCODING, number);
-    }
-    return (const char *)text.data;
-}
-
 /* `visit` gets NULL for a line that is too long. */
 static bool read_lines(struct whatsapp *chat,
                        bool (*visit)(struct whatsapp *chat, uint64_t number, const char *line))
@@ -620,8 +607,7 @@ static bool read_lines(struct whatsapp *chat,
         if (line) {
             chat_line_strip_nul(line, size);
         }
-        goes_on = (result == LINE_OK || result == LINE_TOO_LONG) &&
-                  visit(chat, lines.number, line ? line_decode(chat, lines.number, line) : NULL);
+        goes_on = (result == LINE_OK || result == LINE_TOO_LONG) && visit(chat, lines.number, line);
         chat->has_crlf |= ends_with_cr;
         chat->follows_bare_lf = chat->has_crlf && !ends_with_cr;
     }
@@ -672,17 +658,11 @@ static bool words_learn(struct whatsapp *chat)
 bool chat_whatsapp_files_visit(struct chat_reading *reading,
                                void (*visit)(void *user, struct export_file *file), void *user)
 {
-    /* The encoding is reported when the messages are read. */
     struct whatsapp chat = {.reading = reading,
                             .folder = {.input = reading->input, .log = reading->file},
                             .visit_file = visit,
-                            .user = user,
-                            .has_unknown_encoding = true};
-    const uint64_t converted_line = reading->converted_line;
-    const bool is_read = words_learn(&chat) && read_lines(&chat, line_files_visit);
-    reading->converted_line = converted_line;
-    free(chat.converted.bytes);
-    return is_read;
+                            .user = user};
+    return words_learn(&chat) && read_lines(&chat, line_files_visit);
 }
 
 bool chat_whatsapp_read(struct chat_reading *reading)
@@ -705,6 +685,5 @@ bool chat_whatsapp_read(struct chat_reading *reading)
     json_decref(chat.admissions);
     free(chat.text.bytes);
     free(chat.caption.bytes);
-    free(chat.converted.bytes);
     return is_read;
 }

@@ -318,7 +318,7 @@ static bool archive_add(struct input *input, const struct input_file *file)
 static bool file_or_archive_add(struct input *input, struct input_file file)
 {
     char head[ARCHIVE_HEAD_BYTES];
-    ssize_t size = byte_source_head(&file, head, sizeof(head), input->problem);
+    ssize_t size = byte_source_head_raw(&file, head, sizeof(head), input->problem);
     if (size < 0) {
         return false;
     }

@@ -62,7 +62,7 @@ bool json_walk_take(struct json_walk *walk, char byte)
     return true;
 }
 
-/* An object, an array or a string. Its text is collected first, so that it can be repaired. */
+/* An object, an array or a string. Its text is collected first, which bounds its size. */
 static json_t *compound(struct json_walk *walk, json_error_t *out_error)
 {
     size_t depth = 0;
@@ -72,8 +72,10 @@ static json_t *compound(struct json_walk *walk, json_error_t *out_error)
     walk->value.size = 0;
     while (!is_complete && look(walk) >= 0) {
         size_t first = walk->begin;
-        while (!is_complete && walk->begin < walk->end) {
+        bool is_hex_escape = false;
+        while (!is_complete && !is_hex_escape && walk->begin < walk->end) {
             uint8_t byte = walk->buffer[walk->begin++];
+            is_hex_escape = is_escaped && byte == 'x';
             is_in_string ^= byte == '"' && !is_escaped;
             is_escaped = byte == '\\' && !is_escaped;
             depth += !is_in_string && (byte == '{' || byte == '[');
@@ -81,22 +83,23 @@ static json_t *compound(struct json_walk *walk, json_error_t *out_error)
             walk->line += byte == '\n';
             is_complete = depth == 0 && !is_in_string;
         }
-        if (!text_buffer_append(&walk->value,
-                                slice_of(walk->buffer + first, walk->begin - first))) {
+        /* Telegram writes control characters as \xNN, which is \u00NN in JSON. */
+        text_buffer_append(&walk->value,
+                           slice_of(walk->buffer + first, walk->begin - first - is_hex_escape));
+        if (!text_buffer_append(&walk->value, slice_of_text(is_hex_escape ? "u00" : ""))) {
             fail(walk, "out of memory");
         } else if (walk->value.size > JSON_WALK_VALUE_MAX_BYTES) {
             fail(walk, "an item of the JSON document is larger than 8 MiB");
         }
     }
     return walk->has_failed ? NULL
-                            : json_parse_repaired(slice_of(walk->value.bytes, walk->value.size),
-                                                  JSON_DECODE_ANY | JSON_ALLOW_NUL, out_error);
+                            : json_loadb(walk->value.bytes, walk->value.size,
+                                         JSON_DECODE_ANY | JSON_ALLOW_NUL, out_error);
 }
 
 /* A number or literal ends where something else begins, which must stay. */
-static json_t *scalar(struct json_walk *walk)
+static json_t *scalar(struct json_walk *walk, json_error_t *out_error)
 {
-    json_error_t unused;
     char text[SCALAR_BYTES];
     size_t size = 0;
     for (int byte = look(walk); byte > ' ' && byte != ',' && byte != ']' && byte != '}';
@@ -107,7 +110,7 @@ static json_t *scalar(struct json_walk *walk)
         text[size++] = (char)byte;
         walk->begin++;
     }
-    return json_parse_repaired(slice_of(text, size), JSON_DECODE_ANY, &unused);
+    return json_loadb(text, size, JSON_DECODE_ANY, out_error);
 }
 
 json_t *json_walk_value(struct json_walk *walk)
@@ -115,7 +118,7 @@ json_t *json_walk_value(struct json_walk *walk)
     json_error_t error = {.text = "no such value"};
     int byte = json_walk_peek(walk);
     bool is_scalar = byte != '{' && byte != '[' && byte != '"';
-    json_t *value = is_scalar ? scalar(walk) : compound(walk, &error);
+    json_t *value = is_scalar ? scalar(walk, &error) : compound(walk, &error);
     if (!value) {
         char what[BYTE_SOURCE_PROBLEM_BYTES];
         snprintf(what, sizeof(what), "the JSON document is invalid: %.100s", error.text);

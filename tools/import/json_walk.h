@@ -10,7 +10,7 @@
 #include <stdint.h>
 
 #include "tools/import/byte_source.h"
-#include "tools/import/text_repair.h"
+#include "tools/import/text_buffer.h"
 
 #define JSON_WALK_BYTES (64u << 10)
 /* Of a value that is parsed whole: a message, a channel with its members, an address book. */

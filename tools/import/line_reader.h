@@ -6,20 +6,22 @@
 
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 
 #include "tools/import/byte_source.h"
 
 /* A body of 64 KiB with every byte escaped (\u0000), and names likewise, fits four times over. */
 #define LINE_MAX_BYTES (2u << 20)
 
+/* It must not move while it is open. */
 struct line_reader {
     struct byte_source source;
-    char *buffer;
-    size_t begin; /* of what was read and not yet handed out */
-    size_t end;
-    int at_end;
-    char terminator; /* a line feed, unless the first 2 MiB have only carriage returns */
-    uint64_t number; /* of the line handed out last, from 1 */
+    FILE *text; /* reads from `source` */
+    char *line;
+    size_t capacity;
+    size_t line_bytes; /* read from `source` for the current line */
+    char terminator;   /* a line feed, unless the first block has only carriage returns */
+    uint64_t number;   /* of the line handed out last, from 1 */
 };
 
 enum line_result {

@@ -14,7 +14,7 @@
 #include <jansson.h>
 
 #include "tools/import/input.h"
-#include "tools/import/text_repair.h"
+#include "tools/import/text_buffer.h"
 
 /* iOS puts it before words of its own, and before the stamp too where they stand for a medium. */
 #define WHATSAPP_OWN_MARK "\u200e"

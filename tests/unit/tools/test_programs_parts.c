@@ -222,7 +222,8 @@ static void a_document_is_walked_as_it_would_be_parsed_whichever_byte_it_lacks(v
         assert_string_equal(walk_compare((int)JSON_WALK_BYTES - before_end, whole), "");
     }
     assert_string_equal(walk_compare(0, "{1 :2}"), "the JSON document is invalid or truncated");
-    assert_string_equal(walk_compare(0, "{x:2}"), "the JSON document is invalid: no such value");
+    assert_string_equal(walk_compare(0, "{x:2}"),
+                        "the JSON document is invalid: invalid token near 'x'");
     assert_non_null(strstr(walk_compare(0, "{`\\x`:2}"), "is invalid: invalid escape"));
 }
 

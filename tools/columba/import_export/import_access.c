@@ -9,7 +9,7 @@
 #include "tools/import/alignment/chat_history.h"
 #include "tools/import/alignment/chat_renames.h"
 #include "tools/import/chat_options.h"
-#include "tools/import/text_repair.h"
+#include "tools/import/text_buffer.h"
 
 struct search {
     const struct chat_conversation *conversation;

@@ -11,7 +11,7 @@
 #include "tools/import/alignment/chat_alignment.h"
 #include "tools/import/alignment/chat_history.h"
 #include "tools/import/alignment/chat_renames.h"
-#include "tools/import/text_repair.h"
+#include "tools/import/text_buffer.h"
 
 /* One member who was there before, under the same name, is enough. */
 #define MEMBERS_ASKED_MAX 8U

@@ -11,7 +11,7 @@
 #include "tools/import/alignment/chat_history.h"
 #include "tools/import/alignment/chat_places.h"
 #include "tools/import/alignment/chat_renames.h"
-#include "tools/import/text_repair.h"
+#include "tools/import/text_buffer.h"
 #include "tools/common/progress.h"
 
 struct alignment {

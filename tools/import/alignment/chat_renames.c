@@ -3,7 +3,7 @@
 #include <xxhash.h>
 
 #include "base/assert.h"
-#include "tools/import/text_repair.h"
+#include "tools/import/text_buffer.h"
 #include "tools/import/whatsapp_marker.h"
 
 /* Messages of one time that are searched for each stored one: keeps the work linear. */

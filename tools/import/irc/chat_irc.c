@@ -7,7 +7,7 @@
  * with a STAMP of HH:MM[:SS], in brackets or not, a date before it or not. Where it has no date,
  * the day is that of the last line that told one ("--- Day changed …"), of the file's name, or of
  * --date; a time that falls by half a day is of the day after. Joins, parts and other events are
- * left out, and so are colour codes. Lines that are not UTF-8 are taken for Windows-1252.
+ * left out, and so are colour codes.
  *
  * If all hours are from 1 to 12 and the time falls within a day, the clock has twelve hours.
  */
@@ -20,7 +20,6 @@
 #include <string.h>
 #include <time.h>
 
-#include "base/utf8.h"
 #include "tools/import/chat_format.h"
 #include "tools/import/chat_names.h"
 #include "tools/import/chat_presence.h"
@@ -42,7 +41,6 @@ struct irc {
     bool has_twelve_hours;
     bool is_day_start; /* so 12:05 is just after midnight */
     int64_t last_ms;
-    struct text_buffer converted;
 };
 
 struct irc_stamp {
@@ -427,21 +425,8 @@ static bool take_stamped(struct irc *irc, uint64_t line, const struct irc_stamp 
                               may_be_status ? PRESENCE_UNCERTAIN : PRESENCE_WRITES);
 }
 
-/* The line as UTF-8. NULL: no memory. */
-static const char *as_utf8(struct irc *irc, const char *line, size_t size, uint64_t number)
-{
-    if (utf8_is_valid(slice_of(line, size))) {
-        return line;
-    }
-    if (irc->reading->converted_line == 0) {
-        irc->reading->converted_line = number;
-    }
-    return text_from_windows_1252(slice_of(line, size), &irc->converted) ? irc->converted.bytes
-                                                                         : NULL;
-}
-
-/* Removes the codes for colour, bold and the like. Returns the new size. */
-static size_t formatting_strip(char *line)
+/* Removes the codes for colour, bold and the like. */
+static void formatting_strip(char *line)
 {
     size_t size = 0;
     for (const char *at = line; *at;) {
@@ -457,7 +442,6 @@ static size_t formatting_strip(char *line)
         }
     }
     line[size] = '\0';
-    return size;
 }
 
 bool chat_irc_recognises(const char *line)
@@ -477,18 +461,15 @@ static bool take_line(struct irc *irc, uint64_t number, char *line, size_t size)
         line[--size] = '\0';
     }
     chat_line_strip_nul(line, size);
-    const char *text = as_utf8(irc, line, formatting_strip(line), number);
-    if (!text) {
-        return chat_reading_fail(irc->reading, "out of memory");
-    }
-    if (text[strspn(text, " \t")] == '\0' || tells_day(irc, text)) {
+    formatting_strip(line);
+    if (line[strspn(line, " \t")] == '\0' || tells_day(irc, line)) {
         return true;
     }
-    const char *rest = take_stamp(irc, text, &stamp);
+    const char *rest = take_stamp(irc, line, &stamp);
     if (rest) {
         return take_stamped(irc, number, &stamp, rest);
     }
-    if (strncmp(text, "===", 3) == 0 || strncmp(text, "***", 3) == 0) {
+    if (strncmp(line, "===", 3) == 0 || strncmp(line, "***", 3) == 0) {
         chat_reading_leave_out(irc->reading, number, "an event (a join, a part, a mode)");
     } else {
         chat_reading_bad(irc->reading, number,
@@ -630,7 +611,6 @@ bool chat_irc_read(struct chat_reading *reading)
             chat_reading_bad(reading, lines.number, "longer than 2 MiB, too long for a message");
         } else if (result == LINE_OK && !take_line(&irc, lines.number, line, size)) {
             line_reader_close(&lines);
-            free(irc.converted.bytes);
             return false;
         }
     }
@@ -638,6 +618,5 @@ bool chat_irc_read(struct chat_reading *reading)
         chat_reading_fail(reading, "%s", lines.source.problem);
     }
     line_reader_close(&lines);
-    free(irc.converted.bytes);
     return !is_failed;
 }

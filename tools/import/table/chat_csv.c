@@ -54,8 +54,7 @@ struct csv {
     bool has_plain_ids[FIELD_COUNT]; /* so "2.0" is a name there, not a float */
     char time[2 * DATE_TEXT_MAX_BYTES];
     struct first_pair pairs[PAIR_CACHE_SIZE];
-    struct slice values[FIELD_COUNT]; /* of the current row, in UTF-8 */
-    struct text_buffer converted[FIELD_COUNT];
+    struct slice values[FIELD_COUNT];          /* of the current row */
     uint64_t recipients[RECIPIENT_CACHE_SIZE]; /* hashes of memberships that were handed over */
     uint8_t body[CSV_ROW_MAX_BYTES];
     struct message_statuses statuses;
@@ -223,6 +222,15 @@ static bool ids_read(struct csv *csv)
     return csv->values[FIELD_SENDER].size > 0;
 }
 
+static bool is_ascii(struct slice text)
+{
+    size_t size = 0;
+    while (size < text.size && text.data[size] < 0x80) {
+        size++;
+    }
+    return size == text.size;
+}
+
 static bool values_read(struct csv *csv, struct chat_entry *entry)
 {
     const enum csv_content encoding = csv->reading->options->csv.content;
@@ -233,12 +241,13 @@ static bool values_read(struct csv *csv, struct chat_entry *entry)
     }
     for (enum csv_field field = 0; field < FIELD_COUNT; field++) {
         csv->values[field] = csv_table_field(&csv->table, field);
-        if ((field != FIELD_CONTENT || !entry->is_ciphertext) &&
-            !chat_reading_decode(csv->reading, entry->line, &csv->values[field],
-                                 &csv->converted[field])) {
-            chat_reading_bad(csv->reading, entry->line, CHAT_UNKNOWN_ENCODING);
-            return false;
-        }
+    }
+    if (entry->is_ciphertext && csv->reading->options->input.encoding &&
+        !is_ascii(csv->values[FIELD_CONTENT])) {
+        chat_reading_bad(csv->reading, entry->line,
+                         "--encoding would change the bytes of the ciphertext: export the content "
+                         "as hex, and pass --content-encoding hex");
+        return false;
     }
     if (!ids_read(csv)) {
         return false;
@@ -472,9 +481,6 @@ static bool table_read(struct chat_reading *reading, bool is_json)
                                    "and pass this file with --inbox");
     }
     disk_table_clear(&csv->conversations);
-    for (enum csv_field field = 0; field < FIELD_COUNT; field++) {
-        free(csv->converted[field].bytes);
-    }
     free(csv);
     return is_read;
 }

@@ -1,71 +1,52 @@
 /*
- * Detects how a CSV file escapes text. The dialects differ in backslashes, so the rows up to a
- * sample of those are read in every dialect. The dialects with the fewest contradictions remain.
- * If they disagree about any text, the writer must show in the times or the file name; otherwise
- * the file is ambiguous and is rejected. So is a file in which quotes could as well be text.
+ * Without --dialect, a table is read only if it has one reading: all dialects in which its rows are
+ * well-formed must give the same text. Nothing is concluded from times, names or a sample.
  */
-#include <fnmatch.h>
-#include <stdio.h>
+#include <inttypes.h>
 #include <xxhash.h>
 
-#include "tools/import/table/csv_table.h"
 #include "tools/import/input.h"
+#include "tools/import/table/csv_table.h"
 
-#define SAMPLE_MARKS 20000u
-#define SAMPLE_TRAILING_LINES 10000u
+/* What has a meaning after a backslash, in any dialect. */
+#define ESCAPED "\\\"\r\n0Nbfnrtvx" CSV_SEPARATORS
 
-/* The sample is the input up to this line of this file. */
-struct sample {
-    size_t file;
-    uint64_t line;
-    uint64_t marks;
+struct marks {
+    bool has_quote;
+    const struct input_file *escape_file; /* the first one with an escape; NULL: none has */
+    uint64_t escape_line;
 };
 
+/* All files, read in one dialect. */
 struct trial {
-    uint64_t contradictions; /* UINT64_MAX: impossible */
+    bool lacks_columns;
+    bool is_well_formed;
+    bool shows_quoting; /* in a way that nobody types */
     uint64_t text_hash;
     uint64_t rows;
-    bool has_escaped_line_feed;
-    bool shows_writer;
-    bool shows_quoting; /* in a way that nobody types */
 };
 
-static bool sample_extend(struct sample *sample, struct csv_table *table, size_t file, uint8_t mark)
+static bool marks_find(struct csv_table *table, struct marks *marks)
 {
     struct csv_reader *reader = &table->reader;
+    const char separator = table->reading->options->csv.separator;
     uint64_t line = 1;
     uint8_t previous = 0;
     ssize_t got;
-    table->reading->file = &table->reading->input->files[file];
-    bool is_open = byte_source_open_file(&reader->source, table->reading->file);
-    while (is_open && sample->marks < SAMPLE_MARKS &&
-           (got = byte_source_read(&reader->source, reader->input, sizeof(reader->input))) > 0) {
+    byte_source_open_file(&reader->source, table->reading->file);
+    while ((got = byte_source_read(&reader->source, reader->input, sizeof(reader->input))) > 0) {
         for (ssize_t i = 0; i < got; previous = reader->input[i++]) {
-            line += reader->input[i] == '\r' || (reader->input[i] == '\n' && previous != '\r');
-            if (reader->input[i] == mark) {
-                *sample = (struct sample){file, line, sample->marks + 1};
+            const uint8_t byte = reader->input[i];
+            if (previous == '\\' && !marks->escape_file &&
+                (byte == separator || strchr(ESCAPED, byte))) {
+                marks->escape_file = table->reading->file;
+                marks->escape_line = line;
             }
+            marks->has_quote |= byte == '"';
+            line += byte == '\r' || (byte == '\n' && previous != '\r');
         }
     }
     return csv_table_close(table);
-}
-
-static bool field_matches(struct slice field, const char *pattern)
-{
-    char time[64];
-    snprintf(time, sizeof(time), "%.*s", (int)field.size, (const char *)field.data);
-    return fnmatch(pattern, time, FNM_EXTMATCH) == 0;
-}
-
-/* In a table that is not one of messages, any column may be a time. */
-static bool time_matches(const struct csv_table *table, const char *pattern)
-{
-    for (size_t i = 0; table->header_take && i < table->reader.row.count; i++) {
-        if (field_matches(table->reader.row.fields[i], pattern)) {
-            return true;
-        }
-    }
-    return field_matches(csv_table_field(table, FIELD_TIME), pattern);
 }
 
 static bool is_quoted(const struct csv_table *table, enum csv_field field)
@@ -78,155 +59,96 @@ static bool is_quoted(const struct csv_table *table, enum csv_field field)
 static bool shows_quoting(const struct csv_table *table)
 {
     const struct slice content = csv_table_field(table, FIELD_CONTENT);
-    return !table->reader.row.problem &&
-           (is_quoted(table, FIELD_SENDER) || is_quoted(table, FIELD_TIME) ||
-            (is_quoted(table, FIELD_CONTENT) && memchr(content.data, '"', content.size)));
+    return is_quoted(table, FIELD_SENDER) || is_quoted(table, FIELD_TIME) ||
+           (is_quoted(table, FIELD_CONTENT) && memchr(content.data, '"', content.size));
 }
 
-/* Other writers have \N too, but MySQL writes neither a header nor zones. */
-static bool shows_mark(const struct csv_table *table)
+/* Only the standard's trial goes on after a malformed row: quotes_may_be_text counts its rows. */
+static struct trial trial_run(struct csv_table *table, enum csv_dialect dialect)
 {
-    const struct csv_row *row = &table->reader.row;
-    if (table->reader.syntax.dialect != CSV_MYSQL) {
-        return row->has_null_mark;
-    }
-    return (row->has_escaped_line_feed || row->has_null_mark) && table->header_line == 0 &&
-           time_matches(table, "?(* ??:??:[0-9]?)*([.0-9])");
-}
-
-static bool shows_writer(const struct csv_table *table)
-{
-    const struct csv_syntax *syntax = &table->reader.syntax;
-    switch (syntax->dialect) {
-    case CSV_STANDARD: /* PostgreSQL, whose text format has tabs */
-        if (is_quoted(table, FIELD_TIME) && time_matches(table, "* ??:??:??*([.0-9])")) {
-            return false; /* MySQL's are like this */
+    const struct input *input = table->reading->input;
+    const bool reads_all = dialect == CSV_STANDARD;
+    struct trial trial = {.is_well_formed = true};
+    for (size_t i = 0; (trial.is_well_formed || reads_all) && i < input->count; i++) {
+        table->reading->file = &input->files[i];
+        const bool is_open = csv_table_open(table, dialect);
+        trial.lacks_columns |= !is_open;
+        trial.is_well_formed &= is_open;
+        while (is_open && (trial.is_well_formed || reads_all) && csv_table_next(table)) {
+            trial.is_well_formed &= !table->reader.row.problem;
+            trial.shows_quoting |= shows_quoting(table);
+            trial.text_hash =
+                XXH3_64bits_withSeed(table->reader.text, table->reader.used, trial.text_hash);
+            trial.rows++;
         }
-        return syntax->separator != '\t' &&
-               time_matches(table, "* ??:??:??*([.0-9])?([+-][0-9][0-9]?(:[0-5][0-9]))");
-    case CSV_DSBULK:
-        return input_file_matches(table->reading->file, "output-+([0-9]).csv");
-    case CSV_CQLSH:
-    case CSV_CQLSH_OLD:
-        return time_matches(table, "* ??:??:??.+([0-9])[+-][0-9][0-9][0-9][0-9]");
-    default:
-        return false;
+        trial.is_well_formed &= csv_table_close(table);
     }
-}
-
-static void trial_read(struct trial *trial, struct csv_table *table, uint64_t last_line)
-{
-    enum { WRITER_ROWS = 100 };
-    const struct csv_row *row = &table->reader.row;
-    while (csv_table_next(table) && row->line <= last_line) {
-        trial->contradictions += row->problem || row->is_unusual;
-        trial->text_hash =
-            XXH3_64bits_withSeed(table->reader.text, table->reader.used, trial->text_hash);
-        trial->rows++;
-        trial->has_escaped_line_feed |= row->has_escaped_line_feed;
-        trial->shows_quoting |= shows_quoting(table);
-        trial->shows_writer = trial->shows_writer || shows_mark(table) ||
-                              (row->line < WRITER_ROWS && shows_writer(table));
-    }
-}
-
-static struct trial trial_run(struct csv_table *table, enum csv_dialect dialect,
-                              const struct sample *sample)
-{
-    struct trial trial = {0};
-    bool is_possible = true;
-    for (size_t file = 0; is_possible && file <= sample->file; file++) {
-        table->reading->file = &table->reading->input->files[file];
-        is_possible =
-            csv_table_open(table, dialect) && (dialect != CSV_POSTGRES_TEXT || table->width == 0 ||
-                                               table->reader.syntax.separator == '\t');
-        if (is_possible) {
-            trial_read(&trial, table, file < sample->file ? UINT64_MAX : sample->line);
-        }
-        is_possible &= csv_table_close(table);
-    }
-    /* Without this, a "\n" in a code snippet would make any file ambiguous. */
-    if (!is_possible || (dialect == CSV_CQLSH_OLD && !trial.shows_writer)) {
-        trial.contradictions = UINT64_MAX;
-    }
+    table->reading->file = NULL;
     return trial;
 }
 
-static bool dialect_choose(struct chat_reading *reading, const struct trial *trials,
-                           enum csv_dialect *out_dialect)
+/* False: no dialect fits, or two disagree. One without quotes never decides alone, because a broken
+ * quote rules out all the others. */
+static bool only_reading_find(struct csv_table *table, enum csv_dialect *out_dialect)
 {
-    enum csv_dialect best = CSV_STANDARD;
-    for (enum csv_dialect dialect = best; dialect <= CSV_MYSQL; dialect++) {
-        if (trials[dialect].contradictions < trials[best].contradictions ||
-            (trials[dialect].contradictions == trials[best].contradictions &&
-             trials[dialect].shows_writer && !trials[best].shows_writer)) {
-            best = dialect;
+    struct trial first = {0};
+    bool lacks_columns = true;
+    for (enum csv_dialect dialect = 0; dialect < CSV_DIALECT_COUNT; dialect++) {
+        const struct trial trial = trial_run(table, dialect);
+        lacks_columns &= trial.lacks_columns;
+        if (trial.is_well_formed && !first.is_well_formed) {
+            first = trial;
+            *out_dialect = dialect;
+        } else if (trial.is_well_formed && trial.text_hash != first.text_hash) {
+            return false;
         }
     }
-    for (enum csv_dialect rival = best; !trials[best].shows_writer && rival <= CSV_MYSQL; rival++) {
-        if (trials[rival].contradictions == trials[best].contradictions &&
-            trials[best].contradictions != UINT64_MAX &&
-            (rival != CSV_MYSQL || trials[rival].has_escaped_line_feed) &&
-            trials[rival].text_hash != trials[best].text_hash) {
-            return chat_reading_fail(
-                reading, "cannot tell what the backslashes mean: pass --dialect standard "
-                         "(they are text), cqlsh, dsbulk, postgres-text or mysql");
-        }
+    if (lacks_columns) {
+        return true; /* the reading fails, and names the options for that */
     }
-    *out_dialect = best;
-    return true;
-}
-
-static struct sample sample_take(struct csv_table *table, uint8_t mark)
-{
-    const struct chat_reading *reading = table->reading;
-    struct sample sample = {0};
-    for (size_t i = 0; i < reading->input->count && sample.marks < SAMPLE_MARKS; i++) {
-        if (!sample_extend(&sample, table, i, mark)) {
-            return (struct sample){0};
-        }
-    }
-    /* Rows after the last mark can still rule a dialect out. */
-    sample.line += SAMPLE_TRAILING_LINES;
-    return sample;
+    return first.is_well_formed && *out_dialect != CSV_POSTGRES_TEXT && *out_dialect != CSV_PLAIN;
 }
 
 /* If the writer knows no quoting, a text that starts with a quote would swallow other people's rows
  * up to the next one. Such writers mostly separate with tabs or bars. */
 static bool quotes_may_be_text(struct csv_table *table)
 {
-    const struct sample sample = sample_take(table, '"');
-    if (sample.marks == 0) {
+    const struct trial plain = trial_run(table, CSV_PLAIN);
+    if (!plain.is_well_formed) {
         return false;
     }
-    const struct trial quoted = trial_run(table, CSV_STANDARD, &sample);
+    const struct trial quoted = trial_run(table, CSV_STANDARD);
     const bool is_usual = strchr(",;", table->reader.syntax.separator) != NULL;
-    if (quoted.shows_quoting && quoted.contradictions == 0) {
-        return false;
-    }
-    const struct trial plain = trial_run(table, CSV_PLAIN, &sample);
-    return plain.contradictions == 0 && plain.text_hash != quoted.text_hash &&
-           (plain.rows != quoted.rows || !is_usual);
+    return !(quoted.is_well_formed && quoted.shows_quoting) &&
+           plain.text_hash != quoted.text_hash && (plain.rows != quoted.rows || !is_usual);
 }
 
 bool csv_dialect_detect(struct csv_table *table, enum csv_dialect *out_dialect)
 {
     struct chat_reading *reading = table->reading;
-    const struct sample sample = sample_take(table, '\\');
-    struct trial trials[CSV_DIALECT_COUNT] = {0};
-    for (enum csv_dialect dialect = 0; sample.marks > 0 && dialect <= CSV_MYSQL; dialect++) {
-        trials[dialect] = trial_run(table, dialect, &sample);
+    struct marks marks = {0};
+    enum csv_dialect dialect = CSV_STANDARD;
+    for (size_t i = 0; i < reading->input->count; i++) {
+        reading->file = &reading->input->files[i];
+        if (!marks_find(table, &marks)) {
+            return false;
+        }
     }
     reading->file = NULL;
-    if (reading->log->has_failed || !dialect_choose(reading, trials, out_dialect)) {
-        return false;
+    if (marks.escape_file && !only_reading_find(table, &dialect)) {
+        reading->file = marks.escape_file;
+        return chat_reading_fail(
+            reading,
+            "cannot tell what the backslashes mean, first in line %" PRIu64
+            ": pass --dialect standard (they are text), cqlsh, cqlsh-old, dsbulk, "
+            "postgres-text or mysql",
+            marks.escape_line);
     }
-    const bool is_ambiguous = *out_dialect == CSV_STANDARD && quotes_may_be_text(table);
-    reading->file = NULL;
-    if (is_ambiguous) {
+    if (!marks.escape_file && marks.has_quote && quotes_may_be_text(table)) {
         chat_reading_fail(reading,
                           "cannot tell what the quotes mean: pass --dialect standard "
                           "(they enclose fields), or postgres-text or plain (they are text)");
     }
+    *out_dialect = dialect;
     return !reading->log->has_failed;
 }

@@ -81,21 +81,16 @@ static void mysql_escape_read(struct csv_reader *reader, bool is_quoted)
 {
     const int byte = peek(reader);
     if (!is_quoted && consume(reader, 'N')) {
-        const int next = peek(reader);
-        reader->row.has_null_mark = true;
-        reader->row.is_unusual |=
-            next != reader->syntax.separator && next != '\r' && next != '\n' && next != EOF;
-    } else if (byte == reader->syntax.separator || (byte > 0 && strchr("\\\"\r\n0", byte))) {
+        return; /* null */
+    }
+    if (byte == reader->syntax.separator || (byte > 0 && strchr("\\\"\r\n0", byte))) {
         reader->begin++;
         reader->line += byte == '\n';
-        reader->row.has_escaped_line_feed |= byte == '\n';
         put(reader, byte == '0' ? 0 : byte);
     } else if (consume(reader, 'n') || consume(reader, 't')) { /* from mysql --batch */
         put(reader, byte == 'n' ? '\n' : '\t');
-        reader->row.is_unusual = true;
     } else {
         put(reader, '\\');
-        reader->row.is_unusual = true;
     }
 }
 
@@ -119,7 +114,6 @@ static void escape_read(struct csv_reader *reader, bool is_quoted)
         put(reader, '"');
     } else {
         put(reader, '\\');
-        reader->row.is_unusual |= dialect < CSV_CQLSH_OLD;
     }
 }
 
@@ -130,10 +124,7 @@ static void quoted_read(struct csv_reader *reader)
         if (byte == '"' && (reader->syntax.dialect != CSV_STANDARD || !consume(reader, '"'))) {
             return;
         }
-        if (byte == '\n') {
-            reader->line++;
-            reader->row.is_unusual |= reader->syntax.dialect >= CSV_CQLSH;
-        }
+        reader->line += byte == '\n';
         if (byte == '\\') {
             escape_read(reader, true);
         } else {
@@ -151,11 +142,6 @@ static void unquoted_read(struct csv_reader *reader)
         reader->begin++;
         if (byte == '\r' && peek(reader) == '\n') {
             return;
-        }
-        /* cqlsh escapes every quote, and the standard none with a backslash. */
-        if (syntax.dialect == CSV_STANDARD ? byte == '\\' && peek(reader) == '"'
-                                           : byte == '"' && syntax.dialect < CSV_POSTGRES_TEXT) {
-            reader->row.is_unusual = true;
         }
         if (byte == '\\') {
             escape_read(reader, false);
@@ -183,8 +169,7 @@ static void field_unescape(struct csv_reader *reader, size_t begin)
             put(reader, "\\\n\r\t\b\f\v"[letter - letters]);
             at++;
         } else if (is_postgres && next == 'N' && reader->used == begin && at + 2 == end) {
-            reader->row.has_null_mark = true;
-            at++;
+            at++; /* null */
         } else if (!is_postgres && next == 'x' && end - at >= 4 &&
                    sodium_hex2bin(&code, 1, (const char *)at + 2, 2, NULL, NULL, NULL) == 0 &&
                    code <= 0xa0) {
@@ -194,7 +179,6 @@ static void field_unescape(struct csv_reader *reader, size_t begin)
             put(reader, code);
             at += 3;
         } else {
-            reader->row.is_unusual |= at[0] == '\\';
             put(reader, at[0]);
         }
     }
@@ -229,7 +213,6 @@ static void row_read(struct csv_reader *reader)
     struct csv_row *row = &reader->row;
     row->count = reader->used = 0;
     row->problem = NULL;
-    row->is_unusual = row->has_null_mark = row->has_escaped_line_feed = false;
     row->line = reader->line++;
     do {
         if (reader->syntax.is_padded && row->count > 0) {

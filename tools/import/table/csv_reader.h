@@ -1,6 +1,6 @@
 /*
  * Splits a CSV file into rows and fields. Databases disagree about backslashes, and CSV libraries
- * know neither cqlsh's two layers of escapes nor which rows contradict a dialect.
+ * do not know cqlsh's two layers of escapes.
  *
  *   dialect        say "hi", ok         line feed      backslash
  *   standard       "say ""hi"", ok"     in quotes      \                RFC 4180
@@ -45,9 +45,6 @@ struct csv_row {
     size_t count;
     uint64_t line;       /* where it starts */
     const char *problem; /* NULL, or why the fields cannot be trusted */
-    bool is_unusual;     /* readable, but this dialect's writer would not have written it */
-    bool has_null_mark;  /* \N */
-    bool has_escaped_line_feed;
 };
 
 struct csv_reader {

@@ -188,11 +188,8 @@ static size_t known_names_count(char *const *mappings, const struct csv_row *row
 /* NULL: the first line that is not blank is no JSON object. */
 static json_t *first_object(const char *text)
 {
-    json_error_t error;
     text += strspn(text, " \t\r\n");
-    return text[0] != '{'
-               ? NULL
-               : json_parse_repaired(slice_of(text, strcspn(text, "\r\n")), JSON_ALLOW_NUL, &error);
+    return text[0] != '{' ? NULL : json_loadb(text, strcspn(text, "\r\n"), JSON_ALLOW_NUL, NULL);
 }
 
 bool chat_json_table_recognises(const char *line, const struct chat_log_options *options)

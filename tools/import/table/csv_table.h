@@ -69,7 +69,7 @@ bool csv_field_marks_deleted(enum csv_field field, struct slice value);
 /* The FIELD of a "FIELD=COLUMN" option; FIELD_COUNT if that is malformed. */
 enum csv_field csv_mapping_field(const char *mapping);
 
-/* csv_dialect.c: decides how all files of the input escape text. False: failed (reported). */
+/* csv_dialect.c: the dialect of all files of the input. False: it has no single one (reported). */
 bool csv_dialect_detect(struct csv_table *table, enum csv_dialect *out_dialect);
 
 #endif

@@ -21,7 +21,6 @@ struct inbox_reading {
     struct chat_reading reading;
     struct chat_reading *messages;
     struct disk_table *conversations;
-    struct text_buffer converted;
     uint64_t rows; /* that were taken */
 };
 
@@ -61,16 +60,13 @@ static bool reject(const struct plain_table *table, const char *column, const ch
                              (const char *)value.data, problem);
 }
 
-static bool name_read(struct inbox_reading *inbox, const struct plain_table *table,
-                      const char *column, char *out_name)
+static bool name_read(const struct plain_table *table, const char *column, char *out_name)
 {
     char text[NAME_BYTES];
     struct slice value = value_of(table, column);
-    const bool is_text =
-        chat_reading_decode(&inbox->reading, table->csv.reader.row.line, &value, &inbox->converted);
     snprintf(text, sizeof(text), "%.*s", (int)value.size, (const char *)value.data);
-    return (is_text && strlen(text) == value.size && chat_name_normalize(text, out_name)) ||
-           reject(table, column, "is not a name: correct the row, or see --null and --encoding");
+    return (strlen(text) == value.size && chat_name_normalize(text, out_name)) ||
+           reject(table, column, "is not a name: correct the row, or see --null");
 }
 
 /* Cassandra's counters can fall below zero when a decrement is retried. */
@@ -122,8 +118,8 @@ static bool row_take(void *user, const struct plain_table *table)
         return chat_reading_fail(&inbox->reading, "line %" PRIu64 ": %s", line,
                                  table->csv.reader.row.problem);
     }
-    if (!name_read(inbox, table, "conversation_id", conversation) ||
-        !name_read(inbox, table, "user_id", member) || !count_read(table, &row.unread) ||
+    if (!name_read(table, "conversation_id", conversation) ||
+        !name_read(table, "user_id", member) || !count_read(table, &row.unread) ||
         !time_read(table, &row.last_ms)) {
         return false;
     }
@@ -160,7 +156,6 @@ bool inbox_table_read(struct chat_reading *messages, struct disk_table *conversa
     bool is_read =
         plain_table_read(&inbox.reading, "user_id,conversation_id,unread_count",
                          "export the table with a header, and with these names", row_take, &inbox);
-    free(inbox.converted.bytes);
     if (is_read && inbox.rows == 0) {
         is_read = chat_reading_fail(&inbox.reading,
                                     "no row has the conversation_id of a message: export both "

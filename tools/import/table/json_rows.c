@@ -1,6 +1,6 @@
 #include "tools/import/table/json_rows.h"
 
-#include <stdlib.h>
+#include <stdio.h>
 
 #include "base/assert.h"
 
@@ -21,11 +21,13 @@ static bool object_next(struct json_rows *rows)
     if (result == LINE_FAILED) {
         return chat_reading_fail(rows->reading, "%s", rows->lines.source.problem);
     }
+    json_error_t error = {.text = "the line is longer than 2 MiB"};
     if (result == LINE_OK) {
-        json_error_t error;
-        struct slice text = slice_of(line, size);
-        chat_reading_decode(rows->reading, rows->lines.number, &text, &rows->converted);
-        rows->object = json_parse_repaired(text, JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL, &error);
+        rows->object = json_loadb(line, size, JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL, &error);
+    }
+    if (!json_is_object(rows->object)) {
+        snprintf(rows->problem, sizeof(rows->problem), "not a JSON object%s%s",
+                 rows->object ? "" : ": ", rows->object ? "" : error.text);
     }
     return result != LINE_END && !rows->reading->log->has_failed;
 }
@@ -82,7 +84,6 @@ void json_rows_close(struct json_rows *rows)
     line_reader_close(&rows->lines);
     json_decref(rows->columns);
     json_decref(rows->object);
-    free(rows->converted.bytes);
     rows->reading = NULL;
 }
 
@@ -130,7 +131,7 @@ bool json_rows_next(struct json_rows *rows, struct csv_row *out_row)
     }
     out_row->line = rows->lines.number;
     out_row->count = json_object_size(rows->columns);
-    out_row->problem = json_is_object(rows->object) ? NULL : "not a JSON object of at most 2 MiB";
+    out_row->problem = json_is_object(rows->object) ? NULL : rows->problem;
     json_object_foreach(rows->columns, key, index)
     {
         json_t *value = mongo_unwrap(json_object_get(rows->object, key));

@@ -12,7 +12,7 @@
 struct json_rows {
     struct chat_reading *reading; /* NULL: it is not open */
     struct line_reader lines;
-    struct text_buffer converted;
+    char problem[sizeof("not a JSON object: ") + JSON_ERROR_TEXT_LENGTH];
     json_t *columns; /* name: index */
     json_t *object;  /* owns the current row's fields */
     bool is_nested[CSV_FIELDS_MAX];

@@ -25,7 +25,6 @@ struct row_reading {
     struct chat_reading reading;
     struct row_keys keys;
     struct disk_table *rows;
-    struct text_buffer converted;
     uint8_t key[COLUMBA_ROW_PARTITION_MAX_BYTES];
     uint8_t record[RECORD_MAX_BYTES];
 };
@@ -35,14 +34,6 @@ static bool reject(const struct plain_table *table, const char *problem)
 {
     chat_reading_bad(table->csv.reading, table->csv.reader.row.line, "%s", problem);
     return false;
-}
-
-static bool text_decode(struct row_reading *file, const struct plain_table *table,
-                        struct slice *text)
-{
-    return chat_reading_decode(&file->reading, table->csv.reader.row.line, text,
-                               &file->converted) ||
-           reject(table, CHAT_UNKNOWN_ENCODING);
 }
 
 /* The escapes keep ("a|b", "c") and ("a", "b|c") apart. */
@@ -65,9 +56,6 @@ static bool key_write(struct row_reading *file, const struct plain_table *table,
     struct writer key = writer_of(file->key, max_bytes);
     while (names[0] != '\0') {
         struct slice part = plain_table_field(table, plain_table_name_next(&names));
-        if (!text_decode(file, table, &part)) {
-            return false;
-        }
         key_part_write(&key, part, is_composite);
         if (names[0] != '\0') {
             writer_u8(&key, KEY_SEPARATOR);
@@ -92,8 +80,7 @@ static bool is_null(const struct plain_table *table, size_t column)
             (words != NULL && table_value_is_one_of(row->fields[column], words)));
 }
 
-static bool columns_write(struct row_reading *file, const struct plain_table *table,
-                          struct writer *record)
+static bool columns_write(const struct plain_table *table, struct writer *record)
 {
     size_t row_bytes = 0;
     for (size_t i = 0; i < table->header.count; i++) {
@@ -101,9 +88,6 @@ static bool columns_write(struct row_reading *file, const struct plain_table *ta
         struct slice value = table->csv.reader.row.fields[i];
         if (is_null(table, i) || name.size == 0) {
             continue;
-        }
-        if (!text_decode(file, table, &value)) {
-            return false;
         }
         row_bytes += name.size + value.size + COLUMN_OVERHEAD_BYTES;
         if (value.size > COLUMBA_ROW_VALUE_MAX_BYTES || row_bytes > COLUMBA_ROW_MAX_BYTES) {
@@ -168,7 +152,7 @@ static bool row_take(void *user, const struct plain_table *table)
     }
     const struct slice key =
         slice_of(file->record + sizeof(uint64_t), writer_done(&record).size - sizeof(uint64_t));
-    if (is_good && columns_write(file, table, &record)) {
+    if (is_good && columns_write(table, &record)) {
         disk_table_add(file->rows, key, writer_done(&record));
     }
     return chat_spool_check(&file->reading, file->rows) && !file->reading.log->has_failed;
@@ -261,7 +245,6 @@ bool row_file_read(struct disk_table *rows, struct chat_log *log,
                                    "--header",
                                    row_take, file) &&
                   keys_check(file, out_count);
-        free(file->converted.bytes);
     } else {
         chat_reading_fail(&reading, "out of memory");
     }

@@ -174,9 +174,9 @@ static inline void rows_are_read(const char *format, const char *frame, const st
 #define ROWS(format, frame, ...)                                                                   \
     rows_are_read(format, frame, (const struct row[]){__VA_ARGS__, {0}})
 #define ONCE(what, unit) "n 0 " what " was skipped 1 times, first in " unit " 1\n"
-#define WINDOWS_1252(line)                                                                         \
-    "n 0 text that is not UTF-8 was read as Windows-1252, first in line " line " (see "            \
-    "--encoding)\n"
+#define NOT_UTF8(line)                                                                             \
+    "f 0 line " line " is not valid UTF-8: name the file's encoding with --encoding, such as "     \
+    "CP1252, or correct the line\n"
 #define AMBIGUOUS                                                                                  \
     "f 0 cannot tell whether dates start with the day, the month or the year: pass --date-order "  \
     "dmy, mdy or ymd\n"

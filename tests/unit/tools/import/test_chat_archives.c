@@ -37,18 +37,17 @@ static void slack_keeps_angle_brackets_that_are_no_reference(void **state)
          {"<!date^1^{date} at {time}|noon>", "00:00:00 slack: @noon|"});
 }
 
-static void a_garbled_slack_folder_is_its_channel_or_stops(void **state)
+static void a_garbled_slack_folder_stops_the_import(void **state)
 {
     (void)state;
     write_file("s/channels.json", "[{`name`:`café`,`members`:[`a`]}]");
-    write_file("s/caf├⌐/2024-05-01.json", "[{`ts`:`1`,`user`:`b`,`text`:`dos`}]");
-    write_file("s/cafÃ©/2024-05-02.json", "[{`ts`:`2`,`user`:`a`,`text`:`windows`}]");
+    write_file("s/café/2024-05-01.json", "[{`ts`:`1`,`user`:`b`,`text`:`linux`}]");
     write_file("s/cafe\u0301/2024-05-03.json", "[{`ts`:`3`,`user`:`a`,`text`:`mac`}]");
     folder_read("s");
     assert_int_equal(chat.conversation_count, 1);
-    has(0, "café", "b@1:dos|a@2:windows|a@3:mac|");
+    has(0, "café", "b@1:linux|a@3:mac|");
     members_are("a -b ");
-    write_file("s/caf\ufffd/2024-05-04.json", "[{`ts`:`4`,`user`:`b`,`text`:`lost`}]");
+    write_file("s/caf├⌐/2024-05-04.json", "[{`ts`:`4`,`user`:`b`,`text`:`dos`}]");
     assert_false(read_log(NULL, "s", (struct chat_log_options){0}));
     assert_true(was_said("may be garbled"));
 }
@@ -136,7 +135,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(slack_keeps_angle_brackets_that_are_no_reference),
-        cmocka_unit_test(a_garbled_slack_folder_is_its_channel_or_stops),
+        cmocka_unit_test(a_garbled_slack_folder_stops_the_import),
         cmocka_unit_test(an_iphones_notice_names_its_sender_with_or_without_a_tilde),
         cmocka_unit_test(a_chinese_iphone_has_no_space_before_a_file),
         cmocka_unit_test(hexchats_status_lines_make_no_members),

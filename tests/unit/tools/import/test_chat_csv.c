@@ -18,18 +18,50 @@ static const char *read_csv(const char *content, struct csv_options csv)
     return outcome();
 }
 
-static void each_writers_escapes_are_detected(void **state)
+static void a_table_with_one_reading_needs_no_dialect(void **state)
 {
     (void)state;
-    ROWS(NULL, HEADER "%s\r\n", {CQLSH "say \\`hi\\`", SAYS("say `hi`")},
-         {CQLSH "`x,\\\\ny\\\\xa0C:\\\\\\\\new`", SAYS("x,\ny\u00a0C:\\new")},
-         {CQLSH "x\\\\ny", SAYS("x\ny")}, {CQLSH "x\\ny C:\\\\new", SAYS("x\ny C:\\new")},
+    ROWS(NULL, HEADER "%s\r\n", {CQLSH "`say \\`hi\\`, ok`", SAYS("say `hi`, ok")},
          {POSTGRES "`say ``hi``,\r\nC:\\`", SAYS("say `hi`,\r\nC:\\")},
-         {POSTGRES "x\\\\ny", SAYS("x\\\\ny")},
-         {ISO "`say \\`hi\\`\nC:\\\\new`\n" ISO "a\\\\b", SAYS("say `hi`\nC:\\new") SAYS("a\\\\b")},
-         {ISO "C:\\new is 6` tall", SAYS("C:\\new is 6` tall")});
-    ROWS(NULL, "chat\tfrom\tts\ttext\ttype\n%s",
-         {"log\ta\t" MAY_1 "\t`x`\\ny\\\\\t\\N", SAYS("`x`\ny\\")});
+         {ISO "`C:\\Users \\_o_/`", SAYS("C:\\Users \\_o_/")});
+}
+
+/* Neither the form of the times nor the file's name decides. */
+static void backslashes_with_two_readings_need_the_dialect(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *content;
+        char *dialect;
+        const char *outcome;
+    } rows[] = {
+        {HEADER CQLSH "say \\`hi\\`", "cqlsh", SAYS("say `hi`")},
+        {HEADER CQLSH "`x,\\\\ny\\\\xa0C:\\\\\\\\new`", "cqlsh", SAYS("x,\ny\u00a0C:\\new")},
+        {HEADER CQLSH "x\\ny C:\\\\new", "cqlsh-old", SAYS("x\ny C:\\new")},
+        {HEADER POSTGRES "x\\\\ny", "standard", SAYS("x\\\\ny")},
+        {HEADER ISO "`say \\`hi\\`\nC:\\\\new`\n" ISO "a\\\\b", "dsbulk",
+         SAYS("say `hi`\nC:\\new") SAYS("a\\\\b")},
+        {HEADER ISO "C:\\new is 6` tall", "standard", SAYS("C:\\new is 6` tall")},
+        {TABS TAB_ROW "`x`\\ny\\\\", "postgres-text", SAYS("`x`\ny\\")},
+        {TABS TAB_ROW "\\N", "postgres-text", SAYS("")},
+    };
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        assert_non_null(
+            strstr(read_csv(rows[i].content, (struct csv_options){0}),
+                   "f 0 cannot tell what the backslashes mean, first in line 2: pass --dialect"));
+        assert_string_equal(
+            read_csv(rows[i].content, (struct csv_options){.dialect = rows[i].dialect}),
+            rows[i].outcome);
+    }
+}
+
+static void the_encoding_changes_text_but_never_ciphertext(void **state)
+{
+    (void)state;
+    write_file("table", "encrypted," HEADER "f," ISO "5 \x80\nt," ISO "\x80\n");
+    assert_true(read_log("csv", "table", (struct chat_log_options){.input.encoding = "CP1252"}));
+    has(0, "log", "a@" MAY_1 ":5 €|");
+    assert_true(was_said("b 3 --encoding would change the bytes of the ciphertext"));
 }
 
 static void a_spreadsheet_may_have_any_layout(void **state)
@@ -43,7 +75,7 @@ static void a_spreadsheet_may_have_any_layout(void **state)
           SAYS(" x ") "n 0 the rows above the header in line 3 were skipped\n"},
          {"mood," HEADER "fine," ISO "x",
           SAYS("x") "n 0 these columns are not imported (see --column): mood\n"},
-         {HEADER ISO "5 \x80", SAYS("5 €") WINDOWS_1252("2")},
+         {HEADER ISO "5 \x80", NOT_UTF8("2")},
          {HEADER "log,a,5/1/24 0:00,x\nlog,a,5/13/24 1:00 PM,y",
           SAYS("x") "2024-05-13 13:00:00 a: y|"},
          {"from,to,ts,text\nb,a," MAY_1 ",x", "[direct:a,b] 00:00:00 b: x|"},
@@ -98,24 +130,23 @@ static void a_bad_row_is_named_by_its_line_and_costs_no_other(void **state)
 {
     (void)state;
     read_csv(HEADER ISO "`two\nlines`\n" ISO "x,y\nlog,a\nlog,a,soon,x\n" ISO "`x`y\n" ISO
-                        "\bx\n" ISO "\xcf\xf0\xe8\xe2\xe5\xf2\n" ISO "good\n" ISO "`cut",
+                        "\bx\n" ISO "good\n" ISO "`cut",
              (struct csv_options){0});
     has(0, "log", "a@" MAY_1 ":two\nlines|a@" MAY_1 ":good|");
     assert_true(was_said("b 4 the row has more") && was_said("b 5 the row has fewer") &&
                 was_said("b 6 'soon'") && was_said("b 7 text follows") &&
-                was_said("b 8 the row is longer") && was_said("b 9 the text is neither") &&
-                was_said("b 11 a quote is not closed"));
+                was_said("b 8 the row is longer") && was_said("b 10 a quote is not closed"));
 }
 
 static void the_usual_table_needs_no_header_and_keeps_ciphertext(void **state)
 {
     (void)state;
     static const char *const tables[] = {
-        "log,7,a,b,Sticker, \xe9z ,u,t,read,2024-05-01 00:00:00+00\n",
-        "log,7, \xe9z ,2024-05-01 00:00:00.000+0000,True,u,Sticker,b,a,read\r\n"};
+        "log,7,a,b,Sticker, éz ,u,t,read,2024-05-01 00:00:00+00\n",
+        "log,7, éz ,2024-05-01 00:00:00.000+0000,True,u,Sticker,b,a,read\r\n"};
     for (size_t i = 0; i < 2; i++) {
         assert_non_null(strstr(read_csv(tables[i], (struct csv_options){0}),
-                               SAYS(" \xe9z  {file u}") "n 0 there is no header"));
+                               SAYS(" éz  {file u}") "n 0 there is no header"));
         assert_string_equal(chat.messages[0].source_id, "7");
         assert_string_equal(chat.messages[0].source_type, "Sticker");
         assert_true(chat.messages[0].is_ciphertext);
@@ -130,7 +161,9 @@ static void a_folder_is_one_table_without_repeated_or_deleted_rows(void **state)
     write_file("unload/output-000002.csv", "");
     write_file("unload/output-000003.csv",
                "status,id," HEADER ",2," ISO "x\n,3," ISO "x\n,2," ISO "x\nDELETED,4," ISO "y\n");
-    assert_true(read_log(NULL, "unload", (struct chat_log_options){0}));
+    assert_false(read_log(NULL, "unload", (struct chat_log_options){0}));
+    assert_true(was_said("output-000001.csv: cannot tell what the backslashes mean"));
+    assert_true(read_log(NULL, "unload", (struct chat_log_options){.csv.dialect = "dsbulk"}));
     has(0, "log", "a@" MAY_1 ":a,\\b|a@" MAY_1 ":x|a@" MAY_1 ":x|");
     assert_true(was_said("a repeated row was skipped 1") && was_said("\"deleted\" was skipped 1"));
 }
@@ -143,14 +176,17 @@ static void a_table_without_a_header_keeps_every_row(void **state)
         {TAB_ROW "w, x, y, z", SAYS("w, x, y, z")},
         {TAB_ROW "`say ``x```", SAYS("say `x`")},
         {TAB_ROW "`x`\r\\\ny\\\tz\n", SAYS("`x`\r\ny\tz")},
-        {"`log`,`a`,`2024-05-01 00:00:00`,`x\\\ny\\\\`\n`log`,`a`,`2024-05-01 00:00:00`,\\N\r\n",
-         SAYS("x\ny\\") SAYS("")},
     };
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
         assert_string_equal(
             read_csv(rows[i].content, (struct csv_options){.header = "chat,from,ts,text"}),
             rows[i].outcome);
     }
+    assert_string_equal(
+        read_csv(
+            "`log`,`a`,`2024-05-01 00:00:00`,`x\\\ny\\\\`\n`log`,`a`,`2024-05-01 00:00:00`,\\N\r\n",
+            (struct csv_options){.header = "chat,from,ts,text", .dialect = "mysql"}),
+        SAYS("x\ny\\") SAYS(""));
 }
 
 static void a_time_of_another_epoch_or_zone_needs_its_option(void **state)
@@ -211,7 +247,7 @@ static void json_lines_can_be_a_table(void **state)
           SAYS("x") "[direct:7,8] 00:00:00 7: |"},
          {"{`deleted`:true}",
           SAYS("x") "n 0 a message marked as `deleted` was skipped 1 times, first in line 3\n"},
-         {"[]", SAYS("x") "b 3 not a JSON object of at most 2 MiB\n"});
+         {"[]", SAYS("x") "b 3 not a JSON object\n"});
     write_file("rows", "{`chat`:`log`,`who`:`a`,`ts`:" MAY_1 ",`text`:`x`}\n{`who`:{`id`:1}}");
     assert_true(read_log(
         NULL, "rows", (struct chat_log_options){.csv.columns = (char *[]){"sender_id=who", NULL}}));
@@ -272,7 +308,9 @@ static void an_error_about_columns_lists_them_and_the_option(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_writers_escapes_are_detected),
+        cmocka_unit_test(a_table_with_one_reading_needs_no_dialect),
+        cmocka_unit_test(backslashes_with_two_readings_need_the_dialect),
+        cmocka_unit_test(the_encoding_changes_text_but_never_ciphertext),
         cmocka_unit_test(a_table_without_a_header_keeps_every_row),
         cmocka_unit_test(a_time_of_another_epoch_or_zone_needs_its_option),
         cmocka_unit_test(rows_of_one_time_follow_their_ids),

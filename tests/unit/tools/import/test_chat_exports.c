@@ -25,7 +25,7 @@ static void whatsapp_tells_messages_from_notices_pasted_lines_and_files(void **s
          {"1.5.24 9:00 - a: b c.pdf (Datei angehängt)\nb c",
           "09:00:00 a: b c.pdf (Datei angehängt)\nb c {file b c.pdf}|"},
          {"1.5.24 9:00 - a: see example.org (new)", "09:00:00 a: see example.org (new)|"},
-         {"1.5.24 9:00 - Zo\xeb: x", "09:00:00 Zoë: x|" WINDOWS_1252("1")},
+         {"1.5.24 9:00 - Zo\xeb: x", NOT_UTF8("1")},
          {"1/9/24 9:00 - Encrypted.\n2/5/24 9:00 - a: x\n3/5/24 9:00 - a: y", AMBIGUOUS},
          {"24/04/15 9:00 - a: x\n24/04/16 9:00 - a: y", AMBIGUOUS},
          {"24/04/30 9:00 - a: x\n24/05/01 9:00 - a: y", AMBIGUOUS});
@@ -63,7 +63,7 @@ static void slack_bots_have_their_texts(void **state)
           "00:00:00 slack: a & b|"},
          {"`text`:`*x*`,`blocks`:[{`type`:`rich_text`,`elements`:[{`text`:`x`}]}]",
           "00:00:00 slack: *x*|"},
-         {"`comment`:{`user`:`U`},`preview`:`\\ud83d`", "00:00:00 U: |"},
+         {"`comment`:{`user`:`U`}", "00:00:00 U: |"},
          {"`subtype`:`message_changed`", ONCE("the record of an edit or a deletion", "message")});
 }
 
@@ -102,9 +102,12 @@ static void json_lines_may_come_from_any_script(void **state)
     (void)state;
     ROWS(NULL, "{`conversation`:`log`,%s}",
          {"`sender`:7,`ts_ms`:`" MAY_1 "000`,`text`:null", "00:00:00 7: |"},
-         {"`sender`:18446744073709551615,`ts_ms`:" MAY_1
-          "000.0,`text`:`\\ud83c\\udf31\\ud83c \\\\x41`",
-          "00:00:00 18446744073709551615: 🌱\ufffd \\x41|"},
+         {"`sender`:9223372036854775807,`ts_ms`:" MAY_1 "000.0,`text`:`\\ud83c\\udf31 \\\\x41`",
+          "00:00:00 9223372036854775807: 🌱 \\x41|"},
+         {"`sender`:18446744073709551615",
+          "b 1 not JSON: too big integer near '18446744073709551615' at column 51\n"},
+         {"`text`:`\\ud83c`",
+          "b 1 not JSON: invalid Unicode '\\uD83C' near '`\\ud83c`' at column 37\n"},
          {"`sender`:`a`,`ts_ms`:1,`text`:``,`retention_s`:5", ONCE("an expired message", "line")});
 }
 
@@ -128,9 +131,9 @@ static void text_in_other_encodings_is_converted_across_buffers(void **state)
         FILE *file = fopen(path, "w");
         fwrite(encoded, 1, sizeof(encoded) - unused, file);
         fclose(file);
-        assert_true(
-            read_log(NULL, "log",
-                     (struct chat_log_options){.input.encoding = i == 3 ? encodings[i] : NULL}));
+        assert_true(read_log(
+            NULL, "log",
+            (struct chat_log_options){.input.encoding = i % 2 == 1 ? encodings[i] : NULL}));
         assert_string_equal(chat.messages[0].text, text + head);
     }
 }

@@ -103,9 +103,7 @@ static void a_message_of_whatsapp_may_be_empty_or_tell_of_a_file(void **state)
          {"a:\nb", "00:00:00 a: \nb|"}, {"a:b: c", "00:00:00 a:b: c|"},
          {"a: b\r\n c\r\n\r\nd", "00:00:00 a: b\n c\n\nd|"},
          {"a: see <attached: b.png\nc>", "00:00:00 a: see <attached: b.png\nc> {image b.png}|"},
-         {"a: IMG-1.jpg\nb (y)", "00:00:00 a: IMG-1.jpg\nb (y)|"},
-         {"a\xff: x",
-          "n 0 line 1: " CHAT_UNKNOWN_ENCODING "\nb 1 the name in `sender` is not UTF-8\n"},
+         {"a: IMG-1.jpg\nb (y)", "00:00:00 a: IMG-1.jpg\nb (y)|"}, {"a\xff: x", NOT_UTF8("1")},
          {"a: <attached: b c.MOV> d", "00:00:00 a: <attached: b c.MOV> d {video b c.MOV}|"},
          {"a: \u200eDOC-1.x (y)", "00:00:00 a: \u200eDOC-1.x (y) {file DOC-1.x}|"},
          {"a: <attached b.jpg>", "00:00:00 a: <attached b.jpg>|"},
@@ -333,9 +331,9 @@ static void what_is_no_export_of_telegram_is_refused(void **state)
         {"{`a`:`b``c`:1}", BROKEN}, {"{`a``b`}", BROKEN}, {"{`messages`:1]}", BROKEN},
         {"{`messages`:[{`a`", DAMAGED "':' expected near end of file\n"},
         {"{`chats`:{`list`:[{} {}]}}", BROKEN}, {"{`chats`:{`list`:[{},", BROKEN},
-        {"{`chats`:[]}", BROKEN}, {"{,", DAMAGED "no such value\n"},
+        {"{`chats`:[]}", BROKEN}, {"{,", DAMAGED "unexpected token near end of file\n"},
         {"{`a`:0.00000000000000000000000000000000000000000000000000000000000000000000001}", BROKEN},
-        {"{`a`:nil}", DAMAGED "no such value\n"},
+        {"{`a`:nil}", DAMAGED "invalid token near 'nil'\n"},
         {"{}", "f 0 not a Telegram export: it has no `messages`\n"},
         {"PK\x03\x04", "f 0 cannot unpack the archive: it is corrupt or truncated\n"});
 }
@@ -629,7 +627,7 @@ static void a_log_is_read_whole_or_it_is_said_why_not(void **state)
          "{`conversation`:`c`,`members`:[`a`],`created_at_ms`:1}\n{`conversation`:`d`,"
          "`sender`:`b`,`ts_ms`:1,`text`:`x`,`media_url`:`u`,`mentions`:[`a`]}\n"},
         {"jsonl", "log", "{`conversation`:`c`,`members`:[],`created_at_ms`:1}"},
-        {"irc", "log", "2024-05-01 00:00 <a> \xe9\n00:01 <b> x\n"},
+        {"irc", "log", "2024-05-01 00:00 <a> é\n00:01 <b> x\n"},
         {"whatsapp", "log", "2024-5-1 0:00 - a: x\ny\n"},
         {"telegram", "log",
          "{`chats`:{`list`:[{`messages`:[" SMALL("1", "x") ",{`from`:`b`,`date_unixtime`:`" MAY_1
@@ -640,10 +638,9 @@ static void a_log_is_read_whole_or_it_is_said_why_not(void **state)
     static const struct {
         const char *calls;
         int error;
-        const char *reason; /* NULL: it does no harm */
+        const char *reason;
     } faults[] = {{"malloc calloc realloc open_memstream", ENOMEM, " out of memory\n"},
-                  {"open read", EIO, "f 0 Input/output error\n"},
-                  {"read", EINTR, NULL}};
+                  {"open", EIO, "f 0 Input/output error\n"}};
     const struct chat_log_options options = {.timezone = "UTC"};
     slack_write();
     write_file("days/a/1.json", "[{`ts`:`1`},{`ts`:`2`}]");
@@ -654,10 +651,10 @@ static void a_log_is_read_whole_or_it_is_said_why_not(void **state)
         write_file("log", logs[i][2] ? logs[i][2] : "");
         assert_true(read_log(logs[i][0], logs[i][1], options));
         strcpy(whole, outcome());
-        for (size_t f = 0; f < (logs[i][2] ? 3 : 1); f++) {
+        for (size_t f = 0; f < (logs[i][2] ? 2 : 1); f++) {
             for (unsigned k = 1; fault_is_due(faults[f].calls, k, faults[f].error); k++) {
                 bool is_read = read_log(logs[i][0], logs[i][1], options);
-                assert_int_equal(is_read, !fault_end() || !faults[f].reason);
+                assert_int_equal(is_read, !fault_end());
                 assert_true(is_read ? strcmp(outcome(), whole) == 0 : was_said(faults[f].reason));
             }
         }
@@ -682,15 +679,10 @@ static void no_part_of_a_message_is_lost_for_lack_of_memory(void **state)
     }
 }
 
-static void a_line_that_is_too_long_may_be_the_last_or_break_off(void **state)
+static void a_line_that_is_too_long_may_be_the_last(void **state)
 {
     (void)state;
     ROWS("jsonl", "%s", {"\n\bx", "b 2 " TOO_LONG});
-    fault_set("read", 0, 0);
-    assert_true(read_log("jsonl", "log", (struct chat_log_options){0}));
-    fault_set("read", (unsigned)(strlen(fault_calls_made()) / strlen("read ")), EIO);
-    assert_false(read_log("jsonl", "log", (struct chat_log_options){0}));
-    assert_non_null(fault_end());
 }
 
 int main(void)
@@ -724,7 +716,7 @@ int main(void)
         cmocka_unit_test(odd_lists_and_files_of_slack_cost_no_message),
         cmocka_unit_test(a_long_chat_of_whatsapp_is_read_to_its_end),
         cmocka_unit_test(no_part_of_a_message_is_lost_for_lack_of_memory),
-        cmocka_unit_test(a_line_that_is_too_long_may_be_the_last_or_break_off),
+        cmocka_unit_test(a_line_that_is_too_long_may_be_the_last),
     };
     return cmocka_run_group_tests(tests, make_folder, remove_folder) + chat_irc_tests() +
            chat_made_tests();

@@ -61,14 +61,13 @@ static void bracketed_times_take_the_day_from_the_files_name_and_go_past_midnigh
               "[00:00:01] <ben> early\n"
               "[00:00:02] *** Joins: eve (e@host)\n"
               "[00:00:03] -ben- a notice\n"
-              "[00:00:04] <\xe9ve> caf\xe9\n"
+              "[00:00:04] <éve> café\n"
               "gibberish\n");
     has(0, "#garden",
         "ann@1714607999:late|ben@1714608001:early|ben@1714608003:a notice|"
         "éve@1714608004:café|");
     assert_int_equal(chat.bad_lines, 1);
     assert_true(was_said("b 6 not an IRC log line"));
-    assert_true(was_said("Windows-1252"));
 }
 
 static void a_time_without_a_day_needs_one(void **state)
@@ -131,8 +130,8 @@ static void lines_of_irc_are_messages_actions_notices_or_events(void **state)
          {" -a- x: y", "00:00:00 a: x: y|"}, {" <a>", "00:00:00 a: |"},
          {" <a@b!> x", "00:00:00 a@b!: x|"},
          {" <a> --- Day changed Jun 3 2024", "00:00:00 a: --- Day changed Jun 3 2024|"},
-         {" <a> \xe9\xe9\n00:01 <a> \xe8", "00:00:00 a: éé|00:01:00 a: è|" WINDOWS_1252("1")},
-         {" * a has joined", EVENT}, {" * a has left", EVENT}, {" * a (b@c) has joined #d", EVENT},
+         {" <a> é\n00:01 <a> \xe8", NOT_UTF8("2")}, {" * a has joined", EVENT},
+         {" * a has left", EVENT}, {" * a (b@c) has joined #d", EVENT},
          {" * a has left #d (e)", EVENT}, {" * a has quit (e)", EVENT},
          {" * a has changed the topic to: b", EVENT}, {" * a is now known as b", EVENT},
          {" * a sets mode +o b", EVENT}, {" * a has kicked b from #d", EVENT},
@@ -142,7 +141,6 @@ static void lines_of_irc_are_messages_actions_notices_or_events(void **state)
          {" * a has kicked a ball", "00:00:00 a: /me has kicked a ball|"},
          {" * a (sadly) has left", "00:00:00 a: /me (sadly) has left|"},
          {" * a thinks b has joined", "00:00:00 a: /me thinks b has joined|"},
-         {" <a> \xbf\x80\xff", "00:00:00 a: ¿€ÿ|" WINDOWS_1252("1")},
          {" <a\x01> x", "b 1 the name in `sender` contains a control character\n"});
 }
 

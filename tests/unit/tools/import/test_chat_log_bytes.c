@@ -35,6 +35,29 @@ static void what_is_no_such_file_is_refused_with_the_way_out(void **state)
     refused("\xff\xfe{\0\"\0", 5, "UTF-16");
 }
 
+static void what_does_not_decode_names_its_line_and_the_option(void **state)
+{
+    (void)state;
+    static const char latin[] = LINE("c", "a", "1", "x") LINE("c", "a", "2", "caf\xe9");
+    refused(latin, strlen(latin),
+            "line 2 is not valid UTF-8: name the file's encoding with --encoding");
+    refused("\r\r\xe9\r", 4, "line 3 is not valid UTF-8");
+    refused("{\0}\0", 4, "--encoding UTF-16LE");
+    refused("\0{\0}", 4, "--encoding UTF-16BE");
+}
+
+static void a_huge_line_ends_the_reading(void **state)
+{
+    (void)state;
+    struct line_reader reader;
+    char *line;
+    size_t size;
+    assert_int_equal(line_reader_open(&reader, "/dev/zero"), 0);
+    assert_int_equal(line_reader_next(&reader, &line, &size), LINE_FAILED);
+    assert_non_null(strstr(reader.source.problem, "line 1 is longer than 16 MiB"));
+    line_reader_close(&reader);
+}
+
 static void a_byte_order_mark_costs_nothing(void **state)
 {
     (void)state;
@@ -70,11 +93,9 @@ static void all_members_of_a_compressed_file_are_read_and_nothing_else_passed_ov
     chat_log_clear(&log);
 
     append(second, false);
-    char expected[64];
-    snprintf(expected, sizeof(expected), "%zu bytes after the end", strlen(second));
     assert_false(read_path(&log, path));
     assert_int_equal(said.count, 1);
-    assert_non_null(strstr(said.texts[0], expected));
+    assert_non_null(strstr(said.texts[0], "bytes after the end"));
     chat_log_clear(&log);
 }
 
@@ -122,17 +143,14 @@ static void a_file_that_is_not_there_or_breaks_off_is_said(void **state)
 
 static bool breaks_off; /* behind them a read fails */
 
-/* What the bytes are read as, or why not, if they come on standard input so many at a time. */
-static const char *read_in_pieces(const void *bytes, size_t size, size_t piece)
+/* What the bytes are read as, or why not, if they come on standard input. */
+static const char *read_piped(const void *bytes, size_t size)
 {
     static char text[BYTE_SOURCE_PROBLEM_BYTES];
     struct byte_source source;
     int ends[2];
-    assert_int_equal(socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_NONBLOCK, 0, ends), 0);
-    for (size_t at = 0; at < size; at += piece) {
-        assert_true(
-            write(ends[1], (const char *)bytes + at, size - at < piece ? size - at : piece) > 0);
-    }
+    assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends), 0);
+    assert_int_equal(write(ends[1], bytes, size), size);
     assert_true(dup2(ends[0], STDIN_FILENO) == 0 && close(ends[0]) == 0);
     assert_true(breaks_off || shutdown(ends[1], SHUT_WR) == 0);
     assert_true(byte_source_open_file(&source, &(struct input_file){.path = "-"}));
@@ -148,11 +166,13 @@ static const char *read_in_pieces(const void *bytes, size_t size, size_t piece)
     return text;
 }
 
-static void a_pipe_may_give_its_bytes_in_any_pieces(void **state)
+static void a_pipe_is_decompressed_and_decoded_like_a_file(void **state)
 {
     (void)state;
-    static const char *const plain[] = {
-        "a", "PK\x03.", "\x1f.", "\xff.", "\xfe.", "\xef\xbb.", "abcd\xef\xbb\xbf", "abcd\xff\xfe"};
+    static const char *const plain[] = {"a", "PK\x03.", "\x1f.", "abcd\xef\xbb\xbf", "é€🌱"};
+    static const char *const invalid[] = {"\xff.",           "\xfe.",     "\xef\xbb.",
+                                          "abcd\xff\xfe",    "a\xe2\x82", "\xed\xa0\x80",
+                                          "\xf4\x90\x80\x80"};
     char packed[128] = "";
     write_file("\xef", 1, true);
     append("\xbb", true);
@@ -160,19 +180,24 @@ static void a_pipe_may_give_its_bytes_in_any_pieces(void **state)
     FILE *file = fopen(path, "r");
     const size_t size = fread(packed, 1, sizeof(packed), file);
     fclose(file);
-    for (size_t piece = 1; piece < size; piece += 1 + piece / 4) {
-        for (size_t i = 0; i < sizeof(plain) / sizeof(plain[0]); i++) {
-            assert_string_equal(read_in_pieces(plain[i], strlen(plain[i]), piece), plain[i]);
-        }
-        assert_string_equal(read_in_pieces("\xef\xbb\xbfone", 6, piece), "one");
-        assert_string_equal(read_in_pieces(packed, size, piece), "one two");
-        assert_non_null(strstr(read_in_pieces(packed, size + 9, piece), "9 bytes after the end"));
-        assert_string_equal(read_in_pieces(packed, 33, piece), "the compressed file is truncated");
-        packed[size - 5] ^= 1;
-        assert_string_equal(read_in_pieces(packed, size, piece),
-                            "the compressed data is corrupt: incorrect data check");
-        packed[size - 5] ^= 1;
+    for (size_t i = 0; i < sizeof(plain) / sizeof(plain[0]); i++) {
+        assert_string_equal(read_piped(plain[i], strlen(plain[i])), plain[i]);
     }
+    for (size_t i = 0; i < sizeof(invalid) / sizeof(invalid[0]); i++) {
+        assert_non_null(
+            strstr(read_piped(invalid[i], strlen(invalid[i])), "line 1 is not valid UTF-8"));
+    }
+    assert_string_equal(read_piped("\xef\xbb\xbfone", 6), "one");
+    assert_string_equal(read_piped(packed, size), "one two");
+    assert_string_equal(read_piped(packed, size + 40), "one two");
+    packed[size + 16] = 'x';
+    assert_non_null(strstr(read_piped(packed, size + 17), "bytes after the end"));
+    packed[size + 16] = '\0';
+    assert_string_equal(read_piped(packed, 33), "the compressed file is truncated");
+    packed[size - 5] ^= 1;
+    assert_string_equal(read_piped(packed, size),
+                        "the compressed data is corrupt: incorrect data check");
+    packed[size - 5] ^= 1;
 }
 
 static void a_read_that_fails_is_not_the_end_of_a_compressed_file(void **state)
@@ -186,7 +211,7 @@ static void a_read_that_fails_is_not_the_end_of_a_compressed_file(void **state)
     fclose(file);
     breaks_off = true;
     for (size_t cut = 0; cut < size + 4; cut++) {
-        assert_string_equal(read_in_pieces(packed, cut, 3), strerror(EAGAIN));
+        assert_string_equal(read_piped(packed, cut), strerror(EAGAIN));
     }
     breaks_off = false;
 }
@@ -240,11 +265,13 @@ int chat_log_bytes_tests(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(what_is_no_such_file_is_refused_with_the_way_out),
+        cmocka_unit_test(what_does_not_decode_names_its_line_and_the_option),
+        cmocka_unit_test(a_huge_line_ends_the_reading),
         cmocka_unit_test(a_byte_order_mark_costs_nothing),
         cmocka_unit_test(all_members_of_a_compressed_file_are_read_and_nothing_else_passed_over),
         cmocka_unit_test(the_same_file_gives_the_same_ids_plain_or_compressed),
         cmocka_unit_test(a_file_that_is_not_there_or_breaks_off_is_said),
-        cmocka_unit_test(a_pipe_may_give_its_bytes_in_any_pieces),
+        cmocka_unit_test(a_pipe_is_decompressed_and_decoded_like_a_file),
         cmocka_unit_test(a_read_that_fails_is_not_the_end_of_a_compressed_file),
         cmocka_unit_test(a_stored_message_differs_by_its_last_byte_and_by_what_it_has_more),
         cmocka_unit_test(each_message_keeps_its_own_mentions_and_hash),

@@ -195,7 +195,7 @@ static void any_bytes_come_through_hexadecimal_digits_and_a_large_compressed_fil
     file = gzopen(path, "abT");
     assert_true(gzwrite(file, content, 300000) > 0 && gzclose(file) == Z_OK);
     assert_false(read_log("jsonl", "packed", (struct chat_log_options){0}));
-    assert_true(was_said("f 0 300000 bytes after the end"));
+    assert_true(was_said("f 0 the bytes after the end"));
 }
 
 static void names_and_paths_may_be_long_in_every_format(void **state)
@@ -266,7 +266,7 @@ static void what_is_said_names_its_own_line_and_nothing_stays_of_the_line_before
         outcome_of(
             "irc",
             "\n\n2024-05-01 00:00 * abc waves\n00:01\t+b\tx y\n00:02\t *\t@c has left\n*** x\n"
-            "00:03 <d> \xe9\n00:04 <d> a longer \xe9 one\n00:05 -@e:#f- \n00:06\tg h\tx\n"
+            "00:03 <d> é\n00:04 <d> a longer é one\n00:05 -@e:#f- \n00:06\tg h\tx\n"
             "00:07 <\x01> x\n\b\n2024-02-30 00:08 <a> x\n2024-05-01T00:09Z <a> a > b\r\n(00:10Z) "
             "<a>\t\tx"),
         "00:00:00 abc: /me waves|"
@@ -280,8 +280,7 @@ static void what_is_said_names_its_own_line_and_nothing_stays_of_the_line_before
         "b 11 the name in `sender` contains a control character\n"
         "b 12 longer than 2 MiB, too long for a message\n"
         "b 13 invalid date\n"
-        "n 0 an event (a join, a part, a mode) was skipped 2 times, first in line 6\n" WINDOWS_1252(
-            "7"));
+        "n 0 an event (a join, a part, a mode) was skipped 2 times, first in line 6\n");
     assert_string_equal(
         outcome_of(
             "whatsapp",
@@ -391,7 +390,7 @@ static void slack_is_read_in_the_order_of_its_names_and_tells_where_it_is_damage
     write_file("many/5/7.json", "[{`ts`:`x`}]");
     write_file("many/6/7.json", "[\n\n   x");
     assert_true(read_log("slack", "many", (struct chat_log_options){0}));
-    assert_true(chat.bad_lines == 3 && !was_said("order") && was_said("no such value in line 3\n"));
+    assert_true(chat.bad_lines == 3 && !was_said("order") && was_said(" in line 3\n"));
     assert_true(was_said("b 0 5/7.json: message 13 of") &&
                 was_said("b 0 channels.json: \"members\" has 0 bytes"));
     for (int c = 0; c < 7; c++) {
