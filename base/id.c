@@ -46,57 +46,32 @@ struct id id_of_name_beside(const struct id *other, enum id_kind kind, struct sl
     return id;
 }
 
-static const char hex_digits[] = "0123456789abcdef";
-
-static bool id_text_has_dash_before(unsigned byte)
-{
-    return byte == 4 || byte == 6 || byte == 8 || byte == 10;
-}
+/* Where each group of digits begins, in bytes. A dash stands between two groups. */
+static const uint8_t group_starts[] = {0, 4, 6, 8, 10, ID_BYTES};
+#define GROUP_COUNT (sizeof(group_starts) - 1)
 
 void id_to_text(const struct id *id, char *out_text)
 {
-    char *at = out_text;
-    for (unsigned i = 0; i < ID_BYTES; i++) {
-        if (id_text_has_dash_before(i)) {
-            *at++ = '-';
-        }
-        *at++ = hex_digits[id->bytes[i] >> 4];
-        *at++ = hex_digits[id->bytes[i] & 15];
+    for (size_t i = 0; i < GROUP_COUNT; i++) {
+        const size_t size = (size_t)(group_starts[i + 1] - group_starts[i]);
+        sodium_bin2hex(out_text, 2 * size + 1, id->bytes + group_starts[i], size);
+        out_text += 2 * size;
+        *out_text++ = i + 1 < GROUP_COUNT ? '-' : '\0';
     }
-    *at = '\0';
 }
 
-static int hex_value(char digit)
-{
-    if (digit >= '0' && digit <= '9') {
-        return digit - '0';
-    }
-    if (digit >= 'a' && digit <= 'f') {
-        return digit - 'a' + 10;
-    }
-    if (digit >= 'A' && digit <= 'F') {
-        return digit - 'A' + 10;
-    }
-    return -1;
-}
-
+/* sodium_hex2bin stops at the first byte that is no digit, so it never passes the text's end. */
 bool id_from_text(const char *text, struct id *out_id)
 {
     struct id id;
-    for (unsigned i = 0; i < ID_BYTES; i++) {
-        if (id_text_has_dash_before(i) && *text++ != '-') {
+    for (size_t i = 0; i < GROUP_COUNT; i++) {
+        const size_t size = (size_t)(group_starts[i + 1] - group_starts[i]);
+        if (sodium_hex2bin(id.bytes + group_starts[i], size, text, 2 * size, NULL, NULL, NULL) !=
+                0 ||
+            text[2 * size] != (i + 1 < GROUP_COUNT ? '-' : '\0')) {
             return false;
         }
-        int high = hex_value(text[0]);
-        int low = high < 0 ? -1 : hex_value(text[1]);
-        if (low < 0) {
-            return false;
-        }
-        id.bytes[i] = (uint8_t)(high << 4 | low);
-        text += 2;
-    }
-    if (*text != '\0') {
-        return false;
+        text += 2 * size + 1;
     }
     *out_id = id;
     return true;

@@ -1,5 +1,7 @@
 #include "proto/file_rows.h"
 
+#include <sodium.h>
+
 #include "base/assert.h"
 #include "base/cursor.h"
 #include "proto/content.h"
@@ -35,18 +37,18 @@ static struct slice parameter_find(struct slice query, const char *name)
     return query;
 }
 
-static uint8_t digit_read(struct reader *reader, unsigned base)
+static uint8_t digit_read(struct reader *reader)
 {
-    const uint8_t sign = reader_u8(reader);
-    const unsigned digit = sign <= '9' ? sign - (unsigned)'0' : (sign | 0x20U) - 'a' + 10;
-    reader->failed |= digit >= base || (sign > '9' && digit < 10);
-    return (uint8_t)digit;
+    const uint8_t digit = (uint8_t)(reader_u8(reader) - '0');
+    reader->failed |= digit > 9;
+    return digit;
 }
 
-static uint8_t hex_read(struct reader *reader)
+static void hex_read(struct reader *reader, uint8_t *out_bytes, size_t size)
 {
-    const uint8_t high = digit_read(reader, 16);
-    return (uint8_t)(high << 4 | digit_read(reader, 16));
+    const struct slice digits = reader_bytes(reader, 2 * size);
+    reader->failed = reader->failed || sodium_hex2bin(out_bytes, size, (const char *)digits.data,
+                                                      digits.size, NULL, NULL, NULL) != 0;
 }
 
 static bool owner_read(struct slice text, char out[NAME_MAX_BYTES + 1])
@@ -54,8 +56,11 @@ static bool owner_read(struct slice text, char out[NAME_MAX_BYTES + 1])
     struct reader reader = reader_of(text);
     size_t size = 0;
     while (reader_left(&reader) > 0 && !reader.failed && size < NAME_MAX_BYTES) {
-        const uint8_t sign = reader_u8(&reader);
-        out[size] = (char)(sign == '%' ? hex_read(&reader) : sign);
+        uint8_t sign = reader_u8(&reader);
+        if (sign == '%') {
+            hex_read(&reader, &sign, 1);
+        }
+        out[size] = (char)sign;
         size++;
     }
     out[size] = '\0';
@@ -70,9 +75,7 @@ bool file_address_read(struct slice url, struct file_address *out_address)
     }
     struct file_address address = {.is_on_nodes = is_on_nodes};
     struct reader reader = reader_of(url);
-    for (size_t i = 0; i < ID_BYTES; i++) {
-        address.key.file.bytes[i] = hex_read(&reader);
-    }
+    hex_read(&reader, address.key.file.bytes, ID_BYTES);
     if (reader_u8(&reader) != '?' || reader.failed) {
         return false;
     }
@@ -80,7 +83,7 @@ bool file_address_read(struct slice url, struct file_address *out_address)
     const struct slice size = parameter_find(query, "bytes=");
     reader = reader_of(size);
     for (size_t i = 0; i < size.size && i < SIZE_DIGITS_MAX; i++) {
-        address.bytes = 10 * address.bytes + digit_read(&reader, 10);
+        address.bytes = 10 * address.bytes + digit_read(&reader);
     }
     if (size.size == 0 || !reader_is_done(&reader) ||
         !owner_read(parameter_find(query, "owner="), address.owner)) {

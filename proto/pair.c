@@ -1,5 +1,7 @@
 #include "proto/pair.h"
 
+#include <sodium.h>
+
 #include "base/assert.h"
 #include "base/cursor.h"
 #include "base/id.h"
@@ -15,7 +17,7 @@ static bool is_plain(struct slice name)
 /* The hash of both ids, as of a name. */
 static void hash_write(struct slice a, struct slice b, struct writer *writer)
 {
-    static const char digits[] = "0123456789abcdef";
+    char digits[2 * ID_BYTES + 1];
     uint8_t both[2 * ID_BYTES];
     struct id first = id_of_name(ID_USER, a);
     struct id second = id_of_name(ID_USER, b);
@@ -23,10 +25,8 @@ static void hash_write(struct slice a, struct slice b, struct writer *writer)
     memcpy(both + ID_BYTES, second.bytes, ID_BYTES);
     struct id hash = id_of_name(ID_CONVERSATION, slice_of(both, sizeof both));
     writer_u8(writer, '#');
-    for (unsigned i = 0; i < ID_BYTES; i++) {
-        writer_u8(writer, (uint8_t)digits[hash.bytes[i] >> 4]);
-        writer_u8(writer, (uint8_t)digits[hash.bytes[i] & 15]);
-    }
+    writer_bytes(writer,
+                 slice_of_text(sodium_bin2hex(digits, sizeof digits, hash.bytes, ID_BYTES)));
 }
 
 size_t pair_name(struct slice a, struct slice b, uint8_t out_name[NAME_MAX_BYTES])

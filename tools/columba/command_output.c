@@ -2,6 +2,7 @@
  * How the commands print ids, times, texts and JSON.
  */
 #include <inttypes.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -55,12 +56,9 @@ void command_add_named_bytes(json_t *object, const char *name, const void *bytes
     if (!text && count > 0) {
         char hex_name[KEY_BYTES];
         snprintf(hex_name, sizeof(hex_name), "%s_hex", name);
-        char *hex = calloc(count, 2);
-        for (size_t i = 0; hex && i < count; i++) {
-            static const char digits[] = "0123456789abcdef";
-            unsigned byte = ((const uint8_t *)bytes)[i];
-            hex[2 * i] = digits[byte >> 4];
-            hex[2 * i + 1] = digits[byte & 15u];
+        char *hex = calloc(count + 1, 2);
+        if (hex) {
+            sodium_bin2hex(hex, 2 * count + 1, bytes, count);
         }
         json_object_set_new(object, hex_name, json_stringn(hex, 2 * count));
         free(hex);

@@ -1,19 +1,14 @@
 #include "node/store/engine/damage.h"
 
+#include <sodium.h>
 #include <stdio.h>
 
 #define KEY_SHOWN_BYTES 32u
 
-static size_t key_text(struct slice key, char *out_text)
+static void key_text(struct slice key, char out_text[2 * KEY_SHOWN_BYTES + 1])
 {
-    static const char digits[] = "0123456789abcdef";
-    size_t shown = key.size < KEY_SHOWN_BYTES ? key.size : KEY_SHOWN_BYTES;
-    for (size_t i = 0; i < shown; i++) {
-        out_text[2 * i] = digits[key.data[i] >> 4];
-        out_text[2 * i + 1] = digits[key.data[i] & 15];
-    }
-    out_text[2 * shown] = '\0';
-    return 2 * shown;
+    sodium_bin2hex(out_text, 2 * KEY_SHOWN_BYTES + 1, key.data,
+                   key.size < KEY_SHOWN_BYTES ? key.size : KEY_SHOWN_BYTES);
 }
 
 void damage_say(const char *said, struct slice begin, struct slice end, bool is_encrypted,

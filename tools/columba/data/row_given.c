@@ -1,17 +1,11 @@
 #include "tools/columba/data/row_given.h"
 
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/bytes.h"
-
-static int digit_of(char text)
-{
-    static const char digits[] = "0123456789abcdef";
-    const char *at = text ? strchr(digits, text >= 'A' ? text | 0x20 : text) : NULL;
-    return at ? (int)(at - digits) : -1;
-}
 
 /* False: said. */
 static bool is_allocated(const struct row_given *given, const void *memory)
@@ -32,14 +26,10 @@ bool row_bytes_take(const struct row_given *given, const char *text, struct row_
         return false;
     }
     memcpy(data, text, size + 1);
-    for (size_t i = 0; given->is_hex && i < size; i += 2) {
-        int high = digit_of(text[i]), low = high < 0 ? -1 : digit_of(text[i + 1]);
-        if (low < 0) {
-            tool_wrong(given->tool, "--hex: '%s' must be pairs of hexadecimal digits", typed);
-            free(data);
-            return false;
-        }
-        data[i / 2] = (char)(high << 4 | low);
+    if (given->is_hex && sodium_hex2bin((uint8_t *)data, size, text, size, NULL, NULL, NULL) != 0) {
+        tool_wrong(given->tool, "--hex: '%s' must be pairs of hexadecimal digits", typed);
+        free(data);
+        return false;
     }
     *out_bytes = (struct row_bytes){data, given->is_hex ? size / 2 : size};
     return true;
