@@ -10,19 +10,18 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/utf8.h"
 #include "tools/columba/columba_commands.h"
 #include "tools/columba/shell/editor.h"
 #include "tools/columba/shell/words.h"
 #include "tools/columba/shell/worker.h"
-
-#define BYTE_ORDER_MARK "\xef\xbb\xbf"
 
 struct shell {
     struct tool *tool;
     struct worker worker;
     bool has_ended;
     struct words words;
-    char line[SHELL_LINE_MAX_BYTES + 1]; /* of a script; one byte more shows that it is too long */
+    char line[SHELL_LINE_MAX_BYTES + 2]; /* of a script; one byte more shows that it is too long */
 };
 
 static enum tool_exit command_run(struct shell *shell, const char *line, size_t size)
@@ -99,21 +98,19 @@ static enum tool_exit terminal_run(struct shell *shell)
     return TOOL_DONE;
 }
 
-/* False: the input has ended, or has failed in the middle of a line. */
+/* False: the input has ended, or has failed in the middle of a line. Unlike getline, scanf has a
+ * bound, and unlike fgets it counts past a NUL. */
 static bool script_line_read(struct shell *shell, size_t *out_size)
 {
-    size_t size = 0;
-    int byte = getchar();
-    for (; byte != EOF && byte != '\n'; byte = getchar()) {
-        if (size < sizeof shell->line) {
-            shell->line[size] = (char)byte;
-            size++;
-        }
-    }
-    if (byte == EOF && (size == 0 || ferror(stdin))) {
+    _Static_assert(sizeof shell->line == 131073 + 1, "the width in the format");
+    int count = 0;
+    if (scanf("%131073[^\n]%n%*[^\n]", shell->line, &count) == EOF ||
+        (getchar() == EOF && ferror(stdin))) {
         return false;
     }
-    const bool has_return = size > 0 && size < sizeof shell->line && shell->line[size - 1] == '\r';
+    const size_t size = (size_t)count;
+    const bool has_return =
+        size > 0 && size <= SHELL_LINE_MAX_BYTES && shell->line[size - 1] == '\r';
     *out_size = has_return ? size - 1 : size;
     return true;
 }
@@ -123,10 +120,8 @@ static enum tool_exit script_run(struct shell *shell)
     enum tool_exit worst = TOOL_DONE;
     size_t size = 0;
     for (size_t number = 1; !shell->has_ended && script_line_read(shell, &size); number++) {
-        const size_t mark_bytes = strlen(BYTE_ORDER_MARK);
-        const bool has_mark = number == 1 && size >= mark_bytes && size < sizeof shell->line &&
-                              memcmp(shell->line, BYTE_ORDER_MARK, mark_bytes) == 0;
-        const size_t skipped = has_mark ? mark_bytes : 0;
+        const bool may_have_mark = number == 1 && size <= SHELL_LINE_MAX_BYTES;
+        const size_t skipped = may_have_mark ? utf8_byte_order_mark_size(shell->line, size) : 0;
         const enum tool_exit result = line_run(shell, shell->line + skipped, size - skipped);
         if (result != TOOL_DONE) {
             tool_warn(shell->tool, "line %zu failed", number);
