@@ -20,7 +20,6 @@ struct chat_options {
     char *timezone;
     int sort;
     int adds_edits;
-    char *misread;
     char *date_order;
     char *encoding;
     char *expansion_max;
@@ -59,9 +58,6 @@ struct chat_options {
      "NAME"}, \
     {"not-member", 0, POPT_ARG_ARGV, &(options)->membership.others, 0, \
      "whatsapp: this sender may not read the chat; repeatable", "NAME"}, \
-    {"misread", 0, POPT_ARG_STRING, &(options)->misread, 0, \
-     "what an earlier release stored wrongly from FILE: correct or keep (default: stop before " \
-     "deleting anything)", "WHAT"}, \
     {"date", 0, POPT_ARG_STRING, &(options)->date, 0, \
      "date of the first line of an IRC log that has only times", "YYYY-MM-DD"}, \
     {"date-order", 0, POPT_ARG_STRING, &(options)->date_order, 0, \
@@ -69,7 +65,7 @@ struct chat_options {
     {"timezone", 0, POPT_ARG_STRING, &(options)->timezone, 0, \
      "time zone of times without one, such as Europe/Berlin (default UTC)", "ZONE"}, \
     {"encoding", 0, POPT_ARG_STRING, &(options)->encoding, 0, \
-     "text encoding, such as CP1251 (default: UTF-8, UTF-16 or Windows-1252)", "NAME"}, \
+     "text encoding, such as CP1251 (default UTF-8); a byte order mark overrides it", "NAME"}, \
     {"add-edits", 0, POPT_ARG_NONE, &(options)->adds_edits, 0, \
      "whatsapp: treat each version of an edited message as a message of its own", NULL}, \
     {"column", 0, POPT_ARG_ARGV, &(options)->csv.columns, 0, \
@@ -80,7 +76,7 @@ struct chat_options {
      "csv: field separator, or tab (default: detected)", "CHAR"}, \
     {"dialect", 0, POPT_ARG_STRING, &(options)->csv.dialect, 0, \
      "csv: standard, cqlsh, cqlsh-old, dsbulk, postgres-text, mysql or plain (default: " \
-     "detected)", "NAME"}, \
+     "stop if the file has two readings)", "NAME"}, \
     {"null", 0, POPT_ARG_STRING, &(options)->csv.nulls, 0, \
      "csv: words that mean no value, except in the content (default: NULL, NA, None and the " \
      "like)", "WORD,..."}, \

@@ -8,14 +8,12 @@
 
 #include "base/slice.h"
 #include "tools/import/chat_log.h"
-#include "tools/import/text_repair.h"
+#include "tools/import/text_buffer.h"
 
 /* A clock may be wrong by this much before a time counts as one of the future. */
 #define CHAT_AHEAD_MAX_MS 60000u
 /* Times below are those of 1973 in milliseconds, and look like seconds. */
 #define CHAT_SECONDS_MAX 100000000000
-#define CHAT_UNKNOWN_ENCODING                                                                      \
-    "the text is neither UTF-8 nor Windows-1252: name its encoding with --encoding"
 
 /* What an entry's media URL is. */
 enum chat_media {
@@ -31,9 +29,7 @@ struct chat_entry {
     struct slice conversation;
     struct slice sender;
     struct slice text;
-    struct slice legacy_text; /* as 0.1.0 stores it, which counts as equal; data NULL: `text` */
     struct slice caption;     /* `text` without what may be WhatsApp's marker; data NULL: none */
-    struct slice other_text;  /* as 0.5.0 stores it, which counts as equal; data NULL: `text` */
     struct slice media_url;   /* size 0: none */
     struct slice id;          /* what it was called where it comes from; size 0: nothing */
     struct slice reply_to;    /* the `id` of the message that it answers; size 0: none */
@@ -60,8 +56,7 @@ struct chat_heading {
     enum columba_kind kind;
     enum columba_history_from history;
     struct slice title;
-    const char *former_name; /* these two as in struct chat_settings */
-    const char *source;
+    const char *source; /* as in struct chat_settings */
 };
 
 /* Things of one kind that are left out are told once, with their number. */
@@ -101,7 +96,6 @@ struct chat_reading {
     uint64_t unordered;
     uint64_t unordered_conversations;
     uint64_t unordered_line;
-    uint64_t converted_line; /* the first one in Windows-1252 */
     bool has_local_times;
     const struct input_file *checked_file; /* chat_media.c: the log that the next is about */
     bool shares_folder;                    /* with another log */
@@ -128,8 +122,8 @@ bool chat_name_normalize(const char *name, char *out_name);
 /* Another chat can have this conversation's name too. False: no memory. */
 bool chat_reading_guessed_name(struct chat_reading *reading, struct slice conversation);
 /* Removes the NUL bytes, which phones and crashes leave in text files, from a line that is followed
- * by one. Returns how many bytes came after the first. */
-size_t chat_line_strip_nul(char *line, size_t size);
+ * by one. */
+void chat_line_strip_nul(char *line, size_t size);
 /* False: no memory. */
 bool chat_reading_created(struct chat_reading *reading, struct slice conversation,
                           const struct chat_heading *heading, uint64_t line);
@@ -140,17 +134,9 @@ __attribute__((format(printf, 2, 3))) void chat_reading_note(struct chat_reading
 /* Returns false. Only the first failure is said. */
 __attribute__((format(printf, 2, 3))) bool chat_reading_fail(struct chat_reading *reading,
                                                              const char *format, ...);
-/* Converts Windows-1252 into `buffer`. False: the text is neither that nor UTF-8, and stays. */
-bool chat_reading_decode(struct chat_reading *reading, uint64_t line, struct slice *text,
-                         struct text_buffer *buffer);
 /* False: the evidence does not decide (said). */
 bool chat_reading_date_order(struct chat_reading *reading, const struct date_evidence *evidence,
                              enum date_order *out_order);
-/* A line of this time is no message, although earlier releases may have stored it as one. */
-void chat_reading_event(struct chat_reading *reading, int64_t ts_ms);
-/* Earlier releases store the current file's messages under another name. False: no memory. */
-bool chat_reading_former(struct chat_reading *reading, const char *conversation,
-                         const char *former);
 /* Counts the messages of one conversation that were out of order. */
 void chat_reading_unordered(struct chat_reading *reading, size_t count, uint64_t first_line);
 /* Says what was counted since the last call. */
