@@ -9,7 +9,7 @@ from tree import ROOT, output_of, stop
 try:
     from clang import cindex
 except ImportError:
-    stop("there is no python3-clang: run cluster-scripts/packages")
+    stop("there is no python3-clang-22: run cluster-scripts/packages")
 
 Kind, Type = cindex.CursorKind, cindex.TypeKind
 INTEGERS = {Type.BOOL, Type.CHAR_S, Type.SCHAR, Type.UCHAR, Type.SHORT, Type.USHORT, Type.INT,
