@@ -427,7 +427,7 @@ static void a_join_reckons_with_the_loads_that_the_ring_will_have(void **state)
                 growing_take(growing, i / GROWING_TOKENS);
             }
             assert_true(join_init(&join, &growing->request, &growing->nodes[BEFORE], &arena));
-            check_near(join.part * GROWING_TOKENS, join.target);
+            check_near(join.part * (double)GROWING_TOKENS, join.target);
             for (unsigned i = 0; i < GROWING_TOKENS; i++) {
                 assert_true(join_rate(&join, i * 7 % join.ring_count, join.part, &cut));
                 growing->tokens[BEFORE][i] = join_insert(&join, &cut);

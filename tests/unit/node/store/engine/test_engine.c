@@ -465,8 +465,7 @@ static void a_range_that_only_looks_like_one_of_a_single_key_holds_all_of_its_ke
     for (size_t i = 0; i < COUNT_OF(ends); i++) {
         struct visited visited = {.left = 9};
         const struct engine_scan scan = {SPACE_LOCAL, TIER_ALL,   .begin = slice_of_text("ab"),
-                                         ends[i],     visit_text, .context = &visited,
-                                         false};
+                                         ends[i],     visit_text, .context = &visited};
         assert_int_equal(fixture->engine->table->scan(fixture->engine, &scan), COLUMBA_OK);
         assert_string_equal(visited.text, "ab=1|ab=2|");
     }

@@ -367,8 +367,7 @@ static void a_range_that_leaves_its_prefix_by_however_little_is_read_whole(void 
                                              slice_of(all[from / 3], 24 + from % 3),
                                              slice_of(all[to / 6], 24 + to % 3),
                                              row_count,
-                                             .context = &count,
-                                             false};
+                                             .context = &count};
             WELL(engine->table->scan(engine, &scan));
             for (unsigned i = 0; i < KEYS; i++) {
                 count -= slice_compare(scan.begin, slice_of(all[i], 25)) <= 0 &&
