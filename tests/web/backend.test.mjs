@@ -59,11 +59,11 @@ test("accounts, sessions and tokens", async (t) => {
   assert.equal(await status("/authorize", {}), 404);
 });
 
-/** Starts a mock provider and the backend, and returns a function that calls the backend. */
+/** Starts a mock provider and the backend, and returns a function that calls the backend. A failed call gives its status. */
 async function withProvider(t, metadata, options, routes = {}) {
   const provider = createServer(async (request, response) => {
     const discovery = { issuer, authorization_endpoint: `${issuer}/login`, token_endpoint: `${issuer}/token`, jwks_uri: `${issuer}/keys` };
-    response.end(JSON.stringify((await routes[request.url]?.(issuer)) ?? { ...discovery, ...metadata }));
+    response.end(JSON.stringify((await routes[request.url]?.(issuer, request)) ?? { ...discovery, ...metadata }));
   });
   await once(provider.listen(0, "127.0.0.1"), "listening");
   const issuer = `http://127.0.0.1:${provider.address().port}`;
@@ -75,10 +75,13 @@ async function withProvider(t, metadata, options, routes = {}) {
     provider.close();
   });
   const [origin] = /http\S+/.exec(await Promise.race([once(server.stdout, "data"), once(server, "exit")]));
-  return async (path, fields) =>
-    (await fetch(origin + path, { method: "POST", headers: { origin, connection: "close" }, body: new URLSearchParams(fields) })).json();
+  return async (path, fields) => {
+    const response = await fetch(origin + path, { method: "POST", headers: { origin, connection: "close" }, body: new URLSearchParams(fields) });
+    return response.ok ? response.json() : response.status;
+  };
 }
 
+const ACCESS = { access_token: "unused", token_type: "Bearer" };
 const STANDARD = "openid profile offline_access";
 const listing = (scopes) => ({ scopes_supported: scopes.split(" ") });
 for (const [name, metadata, options, expected] of [
@@ -103,21 +106,45 @@ for (const [alg, offered] of [["ES256", ["ES256"]], ["ES384", ["ES384"]], ["EdDS
       "/keys": async () => ({ keys: [await exportJWK(publicKey)] }),
       "/token": async (iss) => {
         const token = new SignJWT({ iss, aud: "chat", sub: "una" }).setProtectedHeader({ alg }).setIssuedAt().setExpirationTime("1h");
-        return { id_token: await token.sign(privateKey), refresh_token: "second" };
+        return { ...ACCESS, id_token: await token.sign(privateKey), refresh_token: "second" };
       },
     });
     assert.equal((await post("/token", { session: "first" })).session, "second");
   });
 }
 
+test("a sign-in needs its state and the provider's signature, and sends the client's secret as it is", async (t) => {
+  const folder = mkdtempSync(`${tmpdir()}/columba-test-`);
+  t.after(() => rmSync(folder, { recursive: true }));
+  writeFileSync(`${folder}/secret`, "a-b_c.d\n");
+  const { publicKey, privateKey } = await generateKeyPair("RS256");
+  let signer = privateKey;
+  let authorization;
+  const post = await withProvider(t, {}, ["--oidc-secret", `${folder}/secret`], {
+    "/keys": async () => ({ keys: [await exportJWK(publicKey)] }),
+    "/token": async (iss, request) => {
+      authorization = request.headers.authorization;
+      const token = new SignJWT({ iss, aud: "chat", sub: "una" }).setProtectedHeader({ alg: "RS256" }).setIssuedAt().setExpirationTime("1h");
+      return { ...ACCESS, id_token: await token.sign(signer), refresh_token: "first" };
+    },
+  });
+  const { checks } = await post("/authorize");
+  const form = { ...checks, response: `?code=1&state=${checks.state}` };
+  assert.deepEqual(await post("/login", form), { user: "una", session: "first", gateways: ["/"] });
+  assert.equal(authorization, `Basic ${btoa("chat:a-b_c.d")}`);
+  for (const state of ["another", ""]) assert.equal(await post("/login", { ...form, state }), 401);
+  signer = (await generateKeyPair("RS256")).privateKey;
+  assert.equal(await post("/login", form), 401);
+});
+
 test("a slow provider's new refresh token reaches the page", async (t) => {
   const { publicKey, privateKey } = await generateKeyPair("RS256");
   const post = await withProvider(t, {}, [], {
     "/keys": async () => ({ keys: [await exportJWK(publicKey)] }),
     "/token": async (iss) => {
-      await new Promise((resolve) => setTimeout(resolve, 4000)); // beyond openid-client's default
+      await new Promise((resolve) => setTimeout(resolve, 4000));
       const token = new SignJWT({ iss, aud: "chat", sub: "una" }).setProtectedHeader({ alg: "RS256" }).setIssuedAt().setExpirationTime("1h");
-      return { id_token: await token.sign(privateKey), refresh_token: "second" };
+      return { ...ACCESS, id_token: await token.sign(privateKey), refresh_token: "second" };
     },
   });
   assert.equal((await post("/token", { session: "first" })).session, "second");

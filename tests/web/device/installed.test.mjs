@@ -12,8 +12,8 @@ import { gateway, sign } from "./site.mjs";
 
 const root = fileURLToPath(new URL("../../../", import.meta.url));
 const example = /secret\.mjs"\n(.*?)```/s.exec(fs.readFileSync(`${root}docs/how-to/typescript.md`, "utf8"))[1];
-// Version 6 is the last for Node.js 18, and its development server treats dependencies differently.
-const versions = parseInt(process.versions.node) > 18 ? [6, 8] : [6];
+// The development server of version 6 treats dependencies differently.
+const versions = [6, 8];
 
 const project = fs.mkdtempSync(join(tmpdir(), "project"));
 process.on("exit", () => fs.rmSync(project, { recursive: true }));
