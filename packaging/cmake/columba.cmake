@@ -1,5 +1,8 @@
 # How every Columba library, program and test is compiled.
 
+include(${CMAKE_CURRENT_LIST_DIR}/compilers.cmake)
+columba_compiler_check(C)
+
 add_library(columba_options INTERFACE)
 target_compile_options(columba_options INTERFACE
     -Wall -Wextra -Wconversion -Wshadow $<$<BOOL:${COLUMBA_WERROR}>:-Werror>
@@ -37,7 +40,7 @@ if(CMAKE_C_COMPILER_ID STREQUAL GNU)
     target_compile_options(columba_options INTERFACE -fno-builtin-malloc)
 endif()
 if(CMAKE_C_COMPILER_ID MATCHES Clang)
-    # Debian 12's valgrind cannot read the DWARF 5 of its clang.
+    # Debian 12's valgrind cannot read the DWARF 5 of Clang.
     target_compile_options(columba_options INTERFACE -fdebug-default-version=4)
 endif()
 

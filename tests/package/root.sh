@@ -21,7 +21,7 @@ root_make() {
     mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | sed -n 1p)
     [[ -n $mirror ]] || fail "apt knows no Debian mirror: run apt-get update"
     rm -rf --one-file-system "$1.unfinished"
-    mmdebstrap --quiet --variant=apt --aptopt=<(apt-config dump Acquire | grep -v '::Index\|::Compr') \
+    mmdebstrap --quiet --variant=apt --include=mount --aptopt=<(apt-config dump Acquire | grep -v '::Index\|::Compr') \
         --dpkgopt=force-unsafe-io "${@:3}" "$2" "$1.unfinished" "deb $mirror $2 main"
     mv -T "$1.unfinished" "$1"
 }
@@ -48,5 +48,23 @@ online() {
         mount -t tmpfs tmpfs dev/shm
         pivot_root . mnt
         umount --lazy /mnt
-        env -i "$@"' "$1" PATH=/usr/bin:/usr/sbin HOME=/root LANG=C.UTF-8 "${trust[@]}" "${@:2}"
+        env -i "$@"' "$1" PATH=/usr/local/bin:/usr/bin:/usr/sbin HOME=/root LANG=C.UTF-8 "${trust[@]}" "${@:2}"
+}
+
+# maven_copy FOLDER: copies this machine's Maven there.
+maven_copy() {
+    "$source/cluster-scripts/require" maven
+    cp -aT "$(dirname "$(realpath "$(command -v mvn)")")/.." "$1"
+}
+
+# toolchains_add FOLDER TOOL…: puts these tools of packaging/toolchains, and this machine's Maven, into
+# that system's /usr/local.
+toolchains_add() {
+    needs micromamba "it from https://mamba.readthedocs.io"
+    install -t "$1/usr/local/bin" "$(command -v micromamba)" "$source/packaging/toolchains"
+    authorities_share "$1"
+    online "$1" sh -c 'apt-get -qq update && apt-get -qq install ca-certificates && update-ca-certificates' >/dev/null
+    online "$1" toolchains /usr/local "${@:2}"
+    maven_copy "$1/opt/maven"
+    ln -sf /opt/maven/bin/mvn "$1/usr/local/bin"
 }

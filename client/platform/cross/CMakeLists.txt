@@ -1,6 +1,6 @@
 # The client library for another system. `build` runs this, and sets SYSTEM, SOURCES and
 # DEPENDENCIES.
-cmake_minimum_required(VERSION 3.25...4.4)
+cmake_minimum_required(VERSION 4.4)
 project(columba_cross C)
 
 get_filename_component(ROOT ../../.. ABSOLUTE)
@@ -11,7 +11,7 @@ include(${ROOT}/client/package/sized.cmake)
 columba_sized_header(${ROOT}/client/include ${PROJECT_BINARY_DIR}/include/columba_sized.h)
 
 add_library(columba_options INTERFACE)
-target_compile_options(columba_options INTERFACE -std=gnu2x -Wall -Wextra -Wshadow
+target_compile_options(columba_options INTERFACE -std=gnu23 -Wall -Wextra -Wshadow
     -fno-strict-aliasing -fvisibility=hidden -ffunction-sections -fdata-sections
     -ffile-prefix-map=${ROOT}/=)
 target_compile_definitions(columba_options INTERFACE ${library_definitions})

@@ -1,6 +1,6 @@
 # The dependencies as static libraries. Their own configure scripts would take longer than
 # compiling them, and most do not know WebAssembly.
-cmake_minimum_required(VERSION 3.25...4.4)
+cmake_minimum_required(VERSION 4.4)
 project(columba_dependencies C)
 
 add_compile_options(-w -fvisibility=hidden -ffunction-sections -fdata-sections)
