@@ -36,7 +36,7 @@ final class Generator {
                 .withConfigLoader(DriverConfigLoader.fromString(DRIVER)).build()) {
             Chat chat = new Chat(session, numbers[1], numbers[2], numbers[3]);
             Rows rows = new Rows(session);
-            Scanner input = new Scanner(System.in).useLocale(Locale.ROOT);
+            Scanner input = new Scanner(System.in).useLocale(Locale.ROOT); // NOPMD: stays open
             while (input.hasNext()) {
                 System.out.println(execute(input, chat, rows, nodes, managed));
             }

@@ -20,7 +20,7 @@ final class Prepare {
         Path folder = Path.of(arguments[0]);
         Population population = new Population(Integer.parseInt(arguments[1]));
         Random random = new Random(1);
-        List<ArrayList<Integer>> inboxes = Stream.generate(() -> new ArrayList<Integer>(2))
+        List<List<Integer>> inboxes = Stream.<List<Integer>>generate(() -> new ArrayList<>(2))
                 .limit(2L * population.conversations()).toList();
         try (var messages = writer(folder, Table.MESSAGES);
                 var members = writer(folder, Table.MEMBERS);

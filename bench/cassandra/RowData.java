@@ -10,6 +10,8 @@ final class RowData {
             IntStream.range(0, 60).mapToObj(row -> String.format(Locale.ROOT, "%08d", row)).toList();
     private static final int VALUE_BYTES = 240;
 
+    private RowData() {}
+
     static String partition(int number) {
         return "rows-" + number;
     }
