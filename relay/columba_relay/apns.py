@@ -66,7 +66,8 @@ class Apns:
         now = int(time.time())
         if abs(now - self.signed_at) >= TOKEN_RENEW_S:
             claims = {"iss": self.key.team, "iat": now}
-            self.token = jwt.encode(claims, self.key.key, "ES256", {"kid": self.key.key_id})
+            signer = jwt.Key.load(self.key.key, "ES256")
+            self.token = jwt.encode(claims, signer, "ES256", {"kid": self.key.key_id})
             self.signed_at = now
         return self.token
 
