@@ -131,14 +131,14 @@ class Cassandra:
 
         return stores.kept(f"cassandra-{self.digest}-{plan.partitions}-rows", make)
 
-    def start_chat(self, plan: Plan) -> contextlib.AbstractContextManager["Nodes"]:
+    def start_chat(self, plan: Plan) -> contextlib.AbstractContextManager[Nodes]:
         return self.start_prepared(self.chat_store(plan), plan)
 
-    def start_rows(self, plan: Plan) -> contextlib.AbstractContextManager["Nodes"]:
+    def start_rows(self, plan: Plan) -> contextlib.AbstractContextManager[Nodes]:
         return self.start_prepared(self.rows_store(plan), plan)
 
     @contextlib.contextmanager
-    def start_prepared(self, store: Path, plan: Plan) -> Iterator["Nodes"]:
+    def start_prepared(self, store: Path, plan: Plan) -> Iterator[Nodes]:
         with stores.scratch() as folder, contextlib.ExitStack() as processes:
             for i in range(NODES):
                 stores.copy(store, folder / f"node{i}")

@@ -76,7 +76,7 @@ class Build:
         return {"COLUMBA_BUILD_DIR": str(self.folder), "LD_LIBRARY_PATH": str(self.folder / "lib")}
 
     @contextlib.contextmanager
-    def cluster(self, count: int = NODES) -> Iterator["Nodes"]:
+    def cluster(self, count: int = NODES) -> Iterator[Nodes]:
         with stores.scratch() as folder:
             nodes = Nodes(self, folder / "cluster", count)
             try:
@@ -86,7 +86,7 @@ class Build:
                     nodes.control("destroy")
 
     @contextlib.contextmanager
-    def start(self, count: int = NODES, memory_limit: str = "") -> Iterator["Nodes"]:
+    def start(self, count: int = NODES, memory_limit: str = "") -> Iterator[Nodes]:
         with self.cluster(count) as nodes:
             if memory_limit:
                 nodes.configure_new_nodes(memory_limit)
@@ -112,7 +112,7 @@ class Build:
     @contextlib.contextmanager
     def start_prepared(
         self, conversations: int, preparation: tuple[object, ...], memory_mib: int = 0
-    ) -> Iterator["Nodes"]:
+    ) -> Iterator[Nodes]:
         store = self.store(conversations, preparation)
         with self.cluster() as nodes:
             nodes.conversations, nodes.shape = conversations, preparation[1:]
@@ -130,13 +130,13 @@ class Build:
     def chat_store(self, plan: Plan) -> Path:
         return self.store(plan.conversations, ("chat",))
 
-    def start_chat(self, plan: Plan) -> contextlib.AbstractContextManager["Nodes"]:
+    def start_chat(self, plan: Plan) -> contextlib.AbstractContextManager[Nodes]:
         return self.start_prepared(plan.conversations, ("chat",), plan.memory)
 
     def rows_store(self, plan: Plan) -> Path:
         return self.store(plan.partitions, ("rows",))
 
-    def start_rows(self, plan: Plan) -> contextlib.AbstractContextManager["Nodes"]:
+    def start_rows(self, plan: Plan) -> contextlib.AbstractContextManager[Nodes]:
         return self.start_prepared(plan.partitions, ("rows",), plan.memory)
 
 

@@ -66,7 +66,7 @@ class PostgreSQL:
         return stores.kept(f"postgresql-{self.digest}-{plan.conversations}", make)
 
     @contextlib.contextmanager
-    def start_chat(self, plan: Plan) -> Iterator["Servers"]:
+    def start_chat(self, plan: Plan) -> Iterator[Servers]:
         store = self.chat_store(plan)
         with stores.scratch() as folder, contextlib.ExitStack() as running:
             servers = Servers(self.programs, folder)

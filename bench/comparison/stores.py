@@ -88,7 +88,7 @@ class Evictor(threading.Thread):
         self.seen = large_files(folder)
         self.stopping = threading.Event()
 
-    def __enter__(self) -> "Evictor":
+    def __enter__(self) -> Evictor:
         self.start()
         return self
 

@@ -53,7 +53,7 @@ class Sample(NamedTuple):
     kernel: dict[str, int]
     info: dict[str, Any]
 
-    def since(self, before: "Sample") -> Usage:
+    def since(self, before: Sample) -> Usage:
         is_same = self.pid == before.pid
 
         def kernel(key: str) -> int:
@@ -88,7 +88,8 @@ def kernel_counts(pid: int) -> dict[str, int]:
 
 
 def usage_between(before: list[Sample], after: list[Sample]) -> Usage:
-    read, written, frames, peaks, core, other = zip(*map(Sample.since, after, before), strict=True)
+    changes = map(Sample.since, after, before, strict=False)
+    read, written, frames, peaks, core, other = zip(*changes, strict=True)
     return Usage(sum(read), sum(written), sum(frames), max(peaks), max(core), max(other))
 
 
