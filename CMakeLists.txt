@@ -97,7 +97,7 @@ if(COLUMBA_TESTS)
 endif()
 
 # The order is the direction of dependency: a folder sees only those above it.
-foreach(part base trust proto outbound ring gossip node client tools gateway bench packaging examples tests)
+foreach(part base trust proto outbound ring gossip node client cli tools gateway bench packaging examples tests)
     if(EXISTS ${CMAKE_SOURCE_DIR}/${part}/CMakeLists.txt)
         add_subdirectory(${part})
     endif()

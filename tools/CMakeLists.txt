@@ -6,7 +6,7 @@ add_subdirectory(convert)
 columba_library(columba_tool
     FOLDERS common dates import import/alignment import/irc import/table
     SOURCES ${CMAKE_CURRENT_BINARY_DIR}/locale_table.c
-    LIBS libcolumba columba_base columba_popt PkgConfig::JANSSON PkgConfig::ZLIB PkgConfig::XXHASH
+    LIBS columba_command_line PkgConfig::JANSSON PkgConfig::ZLIB PkgConfig::XXHASH
          PkgConfig::SQLITE ${CMAKE_DL_LIBS})
 
 pkg_check_modules(ARCHIVE REQUIRED IMPORTED_TARGET libarchive)

@@ -59,8 +59,8 @@ def declarations(build: Path, scratch: Path) -> str:
     """The public headers as cffi reads them: preprocessed, with their integer constants."""
     for name in ("stdbool.h", "stddef.h", "stdint.h"):  # cffi has these types built in
         (scratch / name).touch()
-    text = run("cc", "-E", "-P", "-dD", "-U__GNUC__", "-DCOLUMBA_COMPAT_H", f"-I{scratch}",
-               "-DCOLUMBA_EXPLICIT_SIZES", f"-I{INCLUDE}", f"-I{build}/include", "-",
+    text = run("cc", "-E", "-P", "-dD", "-U__GNUC__", f"-I{scratch}",
+               f"-I{INCLUDE}", f"-I{build}/include", "-",
                stdin="".join(f"#include <columba_{name}.h>\n" for name in HEADERS))
     return re.sub(r"^#(?!define COLUMBA_\w+ \d+u?$).*", "", text, flags=re.MULTILINE)
 

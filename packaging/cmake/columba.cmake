@@ -8,9 +8,8 @@ target_compile_options(columba_options INTERFACE
     -Wall -Wextra -Wconversion -Wshadow $<$<BOOL:${COLUMBA_WERROR}>:-Werror>
     -fno-strict-aliasing -fvisibility=hidden)
 target_include_directories(columba_options INTERFACE ${PROJECT_SOURCE_DIR})
-# The library defines the functions that columba_sized.h wraps, and tests replace them.
 target_compile_definitions(columba_options INTERFACE
-    _GNU_SOURCE COLUMBA_EXPLICIT_SIZES COLUMBA_VERSION="${PROJECT_VERSION}")
+    _GNU_SOURCE COLUMBA_VERSION="${PROJECT_VERSION}")
 if(LINUX)
     # Some linkers write an RPATH by default, which LD_LIBRARY_PATH cannot override.
     target_link_options(columba_options INTERFACE LINKER:--enable-new-dtags)

@@ -46,7 +46,7 @@ RUN --mount=from=build,source=/debs,target=/debs \
     useradd --system --uid 999 --gid columba --home-dir /var/lib/columba --shell /usr/sbin/nologin columba && \
     apt-get update && \
     apt-get install -y --no-install-recommends ca-certificates curl openssl systemd-standalone-sysusers \
-        /debs/columba-*.deb /debs/libcolumba0_*.deb && \
+        /debs/columba-*.deb /debs/libcolumba1_*.deb && \
     rm -rf /var/lib/apt/lists/* && \
     install -d -o columba -g columba -m 700 /var/lib/columba
 COPY --from=runtimes /opt/toolchains /opt/toolchains

@@ -21,8 +21,8 @@ class Notification:
     message: str
     sender: str
     badge: int
-    registered_ms: int = 0  # nodes before 0.4.0 do not send it
-    badge_ms: int = 0  # when the badge was counted; nodes before 0.5.0 do not send it
+    registered_ms: int = 0  # 0 in an entry that was queued without it
+    badge_ms: int = 0  # when the badge was counted; the queue of 0.4.0 lacks it
     recheck: bool = False  # the nodes have push_recheck_url, so it may wait for their polls
     cluster: str = ""  # only nodes that poll with the same value can recheck it
 

@@ -7,8 +7,6 @@ get_filename_component(ROOT ../../.. ABSOLUTE)
 include(parts.cmake)
 include(${DEPENDENCIES}/dependencies.cmake)
 configure_file(${ROOT}/base/error_table.h include/columba_error_table.h COPYONLY)
-include(${ROOT}/client/package/sized.cmake)
-columba_sized_header(${ROOT}/client/include ${PROJECT_BINARY_DIR}/include/columba_sized.h)
 
 add_library(columba_options INTERFACE)
 target_compile_options(columba_options INTERFACE -std=gnu23 -Wall -Wextra -Wshadow

@@ -5,7 +5,7 @@ file(STRINGS ${ROOT}/client/include/columba.h release
 list(TRANSFORM release REPLACE ".* " "")
 list(JOIN release . release)
 set(library_definitions
-    _GNU_SOURCE _FILE_OFFSET_BITS=64 COLUMBA_EXPLICIT_SIZES COLUMBA_VERSION="${release}")
+    _GNU_SOURCE _FILE_OFFSET_BITS=64 COLUMBA_VERSION="${release}")
 
 set(native ../base/http ../base/s3 tunnel platform/native platform/threaded)
 set(gateway_only files/wasm platform/gateway_only)
@@ -14,10 +14,10 @@ set(host_windows ${native} platform/windows)
 set(host_macos ${native} platform/posix platform/apple)
 set(host_phones ${gateway_only} platform/hosted platform/unicode platform/posix platform/apple
     platform/linux)
-set(client_folders core runtime calls calls/login calls/tables files ${host_${SYSTEM}} bridge
+set(client_folders core runtime calls calls/login calls/tables database files ${host_${SYSTEM}} bridge
     secure secure/attachments secure/device_lists secure/groups secure/messages secure/recovery
     secure/reports
-    store store/archive store/chat store/database store/lists store/queue)
+    store store/archive store/chat store/lists store/queue)
 list(TRANSFORM client_folders PREPEND client/)
 set(mls_folders base base/clocks
     client/mls client/mls/crypto client/mls/group client/mls/tree client/mls/wire)

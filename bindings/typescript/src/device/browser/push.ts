@@ -23,7 +23,7 @@ export interface Push {
   sender: string;
   /** The number of the user's unread messages. */
   badge: number;
-  /** When `badge` was counted. Pushes can overtake each other, so keep the badge with the highest value. Nodes before 0.5.0 omit it. */
+  /** When `badge` was counted. Pushes can overtake each other, so keep the badge with the highest value. */
   badge_ms?: number;
 }
 
