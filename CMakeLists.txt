@@ -1,5 +1,4 @@
-# The Debian packages and the container image are built with Debian 12's own CMake and GCC.
-cmake_minimum_required(VERSION 3.25...4.4)
+cmake_minimum_required(VERSION 4.4)
 
 # The release number has one source: the public header.
 set(header ${CMAKE_CURRENT_SOURCE_DIR}/client/include/columba.h)
@@ -87,6 +86,7 @@ if(COLUMBA_ROCKSDB)
         find_program(CMAKE_CXX_COMPILER NAMES ${clangxx} clang++)
     endif()
     enable_language(CXX)
+    columba_compiler_check(CXX)
     set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_C_COMPILER_LAUNCHER})
     set(CMAKE_CXX_LINKER_PREFERENCE_PROPAGATES OFF)
 endif()

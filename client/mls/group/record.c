@@ -10,7 +10,7 @@ struct shape {
 
 static bool shape_of(enum mls_record_kind kind, struct shape *out)
 {
-    *out = (struct shape){false};
+    *out = (struct shape){};
     switch (kind) {
     case MLS_RECORD_META:
     case MLS_RECORD_INVITER:
