@@ -10,7 +10,7 @@ add_subdirectory(core)
 
 set(library_parts columba_client_core columba_mls columba_trust columba_proto columba_ring
     columba_base PkgConfig::SODIUM PkgConfig::CARES
-    PkgConfig::SQLITE ${WSLAY_LIBRARY} ${CMAKE_DL_LIBS})
+    PkgConfig::SQLITE PkgConfig::CURL ${WSLAY_LIBRARY})
 
 # For unit tests, which reach what the library does not export.
 columba_library(columba_client
@@ -99,14 +99,12 @@ endif()
 columba_unit_test(http LIBS columba_client LABELS threads)
 columba_unit_test(library_identity LIBS libcolumba columba_trust)
 if(COLUMBA_TESTS)
-    # Not by --wrap, which would also meet a sanitizer while that starts.
-    target_compile_definitions(test_http PRIVATE dlopen=test_dlopen dlsym=test_dlsym)
+    target_link_options(test_http PRIVATE -Wl,--wrap=curl_easy_setopt,--wrap=curl_multi_info_read)
     foreach(noun messages members envelope history futures nodes rows session calls)
         target_sources(test_library_${noun} PRIVATE ${CMAKE_SOURCE_DIR}/tests/unit/support/leftovers.c
             ${CMAKE_SOURCE_DIR}/tests/unit/client/support/library_leftovers.c)
     endforeach()
-    target_sources(test_http PRIVATE platform/native/curl.c
-        ${CMAKE_SOURCE_DIR}/tests/unit/support/leftovers.c)
+    target_sources(test_http PRIVATE ${CMAKE_SOURCE_DIR}/tests/unit/support/leftovers.c)
 endif()
 if(TARGET columba_shell)
     columba_unit_test(library_sealed LIBS libcolumba columba_shell LABELS threads

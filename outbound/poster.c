@@ -13,21 +13,17 @@
 
 struct poster {
     struct poster_config config;
-    uv_loop_t *loop;
     struct transfer_thread *thread;
     struct list calls;
     uint64_t call_count;
-    enum http_authorities authorities; /* those of the last call */
     struct poster_outcome outcome;
 };
 
 struct poster_call {
     struct list link;
     struct transfer transfer;
-    struct http_policy policy;
     struct curl_slist *headers;
     uint64_t tag;
-    uint64_t deadline_ms;
     char *response;
     size_t response_bytes;
     size_t response_max_bytes;
@@ -49,14 +45,6 @@ static void call_free(struct poster_call *call)
     free(call);
 }
 
-static void call_run(struct poster *poster, struct poster_call *call)
-{
-    const uint64_t now_ms = uv_now(poster->loop);
-    const uint64_t left_ms = call->deadline_ms > now_ms ? call->deadline_ms - now_ms : 1;
-    curl_easy_setopt(call->transfer.curl, CURLOPT_TIMEOUT_MS, (long)left_ms);
-    transfer_thread_start(poster->thread, &call->transfer);
-}
-
 static struct poster_outcome outcome_of(const struct poster_call *call)
 {
     struct poster_outcome outcome = {.is_complete = call->transfer.result == CURLE_OK,
@@ -73,11 +61,6 @@ static void call_finish(void *context, struct transfer *transfer)
     struct poster *poster = context;
     struct poster_call *call = container_of(transfer, struct poster_call, transfer);
     const CURLcode result = transfer->result;
-    if (http_policy_retry(&call->policy, transfer->curl, result)) {
-        call_run(poster, call);
-        return;
-    }
-    poster->authorities = call->policy.authorities;
     poster->outcome = outcome_of(call);
     char problem[PROBLEM_BYTES] = "";
     if (result != CURLE_OK) {
@@ -119,7 +102,7 @@ static bool call_prepare(const struct poster_config *config, struct poster_call 
     call->transfer.curl = curl;
     call->headers = curl_slist_append(NULL, config->is_lines ? "Content-Type: application/x-ndjson"
                                                              : "Content-Type: application/json");
-    if (curl == NULL || call->headers == NULL || !http_policy_apply(&call->policy, curl, NULL)) {
+    if (curl == NULL || call->headers == NULL || !http_policy_apply(curl_easy_setopt, curl, NULL)) {
         return false;
     }
     if (*config->secret != '\0' &&
@@ -127,6 +110,7 @@ static bool call_prepare(const struct poster_config *config, struct poster_call 
         return false;
     }
     curl_easy_setopt(curl, CURLOPT_URL, config->url);
+    curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, (long)config->timeout_ms);
     curl_easy_setopt(curl, CURLOPT_USERAGENT, "columba");
     curl_easy_setopt(curl, CURLOPT_HTTPHEADER, call->headers);
     curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, response_append);
@@ -145,10 +129,7 @@ bool poster_post(struct poster *poster, const struct id *id, const char *body, u
     if (call == NULL) {
         return false;
     }
-    *call = (struct poster_call){.policy = HTTP_POLICY_LINKED(poster->authorities),
-                                 .tag = tag,
-                                 .deadline_ms = uv_now(poster->loop) + config->timeout_ms,
-                                 .response_max_bytes = config->response_max_bytes};
+    *call = (struct poster_call){.tag = tag, .response_max_bytes = config->response_max_bytes};
     list_append(&poster->calls, &call->link);
     poster->call_count++;
     if (!call_prepare(config, call, id, body)) {
@@ -156,7 +137,7 @@ bool poster_post(struct poster *poster, const struct id *id, const char *body, u
         call_free(call);
         return false;
     }
-    call_run(poster, call);
+    transfer_thread_start(poster->thread, &call->transfer);
     return true;
 }
 
@@ -172,7 +153,7 @@ struct poster *poster_create(uv_loop_t *loop, const struct poster_config *config
     if (poster == NULL) {
         return NULL;
     }
-    *poster = (struct poster){.config = *config, .loop = loop};
+    *poster = (struct poster){.config = *config};
     if (config->response_max_bytes == 0) {
         poster->config.response_max_bytes = POSTER_RESPONSE_MAX_BYTES;
     }

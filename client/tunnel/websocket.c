@@ -30,7 +30,6 @@ struct websocket {
     struct curl curl;
     CURLM *multi;
     CURL *easy;
-    struct http_policy policy;
     struct poller sockets;
     struct alarm turn;
     struct websocket_frames frames;
@@ -193,16 +192,6 @@ static void response_read(struct websocket *websocket)
     fail(websocket, "the server's response is not HTTP, or has more than 16 KiB of headers");
 }
 
-static void connect_repeat(struct websocket *websocket)
-{
-    const struct curl *curl = &websocket->curl;
-    curl->multi_remove_handle(websocket->multi, websocket->easy);
-    if (curl->multi_add_handle(websocket->multi, websocket->easy) != CURLM_OK) {
-        fail(websocket, error_text(ERR_NO_MEMORY));
-    }
-    alarm_set(websocket->client, &websocket->turn, 0);
-}
-
 static void connect_step(struct websocket *websocket)
 {
     const struct curl *curl = &websocket->curl;
@@ -213,10 +202,6 @@ static void connect_step(struct websocket *websocket)
         long due_ms = -1;
         curl->multi_timeout(websocket->multi, &due_ms);
         alarm_set(websocket->client, &websocket->turn, (uint64_t)(due_ms < 0 ? TURN_MS : due_ms));
-        return;
-    }
-    if (http_policy_retry(&websocket->policy, websocket->easy, ended->data.result)) {
-        connect_repeat(websocket);
         return;
     }
     result_check(websocket, ended->data.result);
@@ -269,7 +254,6 @@ static int on_socket(CURL *easy, curl_socket_t fd, int what, void *user, void *o
 static bool handles_make(struct websocket *websocket, const struct websocket_target *target)
 {
     const struct curl *curl = &websocket->curl;
-    websocket->policy = (struct http_policy){.set = curl->easy_setopt, .get = curl->easy_getinfo};
     websocket->easy = curl->easy_init();
     websocket->multi = websocket->easy == NULL ? NULL : curl->multi_init();
     return websocket->multi != NULL &&
@@ -278,7 +262,7 @@ static bool handles_make(struct websocket *websocket, const struct websocket_tar
            SET(URL, target->url) && SET(CONNECT_ONLY, 1L) && SET(HTTPPROXYTUNNEL, 1L) &&
            SET(HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1) && SET(QUICK_EXIT, 1L) &&
            SET(ERRORBUFFER, websocket->curl_problem) &&
-           http_policy_apply(&websocket->policy, websocket->easy, target->ca_file) &&
+           http_policy_apply(curl->easy_setopt, websocket->easy, target->ca_file) &&
            curl->multi_add_handle(websocket->multi, websocket->easy) == CURLM_OK;
 }
 

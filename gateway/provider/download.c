@@ -69,15 +69,8 @@ static CURLcode transfer(CURL *curl, struct download *download, const char *url)
     curl_easy_setopt(curl, CURLOPT_NOPROGRESS, 0L);
     curl_easy_setopt(curl, CURLOPT_XFERINFOFUNCTION, on_progress);
     curl_easy_setopt(curl, CURLOPT_XFERINFODATA, download);
-    struct http_policy policy = HTTP_POLICY_LINKED(HTTP_AUTHORITIES_ENVIRONMENT);
-    if (!http_policy_apply(&policy, curl, download->ca_file)) {
-        return CURLE_FAILED_INIT;
-    }
-    CURLcode result;
-    do {
-        result = curl_easy_perform(curl);
-    } while (http_policy_retry(&policy, curl, result));
-    return result;
+    return http_policy_apply(curl_easy_setopt, curl, download->ca_file) ? curl_easy_perform(curl)
+                                                                        : CURLE_FAILED_INIT;
 }
 
 void download_run(struct download *download, const char *url)

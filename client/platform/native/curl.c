@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#ifdef COLUMBA_CURL_LINKED
+#ifndef __APPLE__
 
 bool curl_load(struct curl *curl)
 {
@@ -27,9 +27,6 @@ static bool function_find(void *library, const char *name, void *out_function)
 bool curl_load(struct curl *curl)
 {
     void *library = dlopen(CURL_FILE, RTLD_NOW);
-#ifdef __linux__
-    library = library != NULL ? library : dlopen("libcurl-gnutls.so.4", RTLD_NOW);
-#endif
     bool is_loaded = library != NULL;
 #define X(name) is_loaded = is_loaded && function_find(library, "curl_" #name, &curl->name);
     CURL_FUNCTIONS(X)

@@ -1,6 +1,6 @@
 /*
- * libcurl on the client's poller. The system's copy is loaded when it is first needed. A system
- * without one (Windows, Android, iOS) links it instead, and defines COLUMBA_CURL_LINKED.
+ * libcurl on the client's poller. It is linked, except on macOS: the cross build has no SDK to link
+ * with, so the system's copy is loaded when it is first needed.
  */
 #ifndef COLUMBA_CLIENT_PLATFORM_NATIVE_CURL_H
 #define COLUMBA_CLIENT_PLATFORM_NATIVE_CURL_H

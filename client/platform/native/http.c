@@ -36,7 +36,6 @@ struct http_pool {
     struct list running;
     unsigned running_count;
     unsigned http_count;
-    enum http_authorities authorities; /* those of the last request */
     struct s3_role role;
 };
 
@@ -48,7 +47,6 @@ struct http {
     struct s3_headers signature;
     char url[HTTP_URL_MAX_BYTES + NAME_ROOM_BYTES];
     size_t name_at;
-    struct http_policy policy;
     void *user;
 
     /* The request under way: */
@@ -149,12 +147,6 @@ static void request_end(struct http *http, CURLcode result)
 {
     struct columba_error_info error = {.code = COLUMBA_ERROR_OK};
     curl_off_t said = 0;
-    if (http_policy_retry(&http->policy, http->easy, result)) {
-        request_withdraw(http);
-        list_append(&http->pool->waiting, &http->link);
-        return;
-    }
-    http->pool->authorities = http->policy.authorities;
     if (result != CURLE_OK) {
         failure_describe(http, result, &error);
     } else if (http->s3_response != NULL) {
@@ -317,7 +309,8 @@ void http_ask_s3(struct http *http, enum http_method method, const char *name, u
     http->s3_response = out_response;
     const bool is_signed = s3_sign(signer, method_names[method], http->url, sent, &http->signature);
     headers_link(http);
-    http->is_prepared &= is_signed && http_policy_bypass_proxy(&http->policy, http->easy) &&
+    http->is_prepared &= is_signed &&
+                         http_policy_bypass_proxy(http->pool->curl.easy_setopt, http->easy) &&
                          SET(HEADERFUNCTION, header_take) && SET(HEADERDATA, http);
 }
 
@@ -328,7 +321,7 @@ void http_ask_role(struct http *http, struct s3_role_fetch *fetch, http_done don
     http->headers[0] = (struct curl_slist){fetch->header, &http->headers[1]};
     http->headers[1] = (struct curl_slist){"Expect:", NULL};
     http->is_prepared &= SET(URL, fetch->url);
-    http->is_prepared &= http_policy_bypass_proxy(&http->policy, http->easy);
+    http->is_prepared &= http_policy_bypass_proxy(http->pool->curl.easy_setopt, http->easy);
     if (*fetch->form != '\0') {
         http->is_prepared &= SET(POSTFIELDSIZE, (long)strlen(fetch->form));
         http->is_prepared &= SET(POSTFIELDS, fetch->form);
@@ -350,10 +343,8 @@ static bool easy_make(struct http *http, const struct columba_endpoint *server)
              server->authorization != NULL ? server->authorization : "");
     headers_link(http);
     http->easy = curl->easy_init();
-    http->policy = (struct http_policy){.set = curl->easy_setopt,
-                                        .get = curl->easy_getinfo,
-                                        .authorities = http->pool->authorities};
-    return http->easy != NULL && http_policy_apply(&http->policy, http->easy, server->ca_file) &&
+    return http->easy != NULL &&
+           http_policy_apply(curl->easy_setopt, http->easy, server->ca_file) &&
            SET(HTTPHEADER, http->headers) && SET(WRITEFUNCTION, body_take) &&
            SET(WRITEDATA, http) &&
            SET(QUICK_EXIT, 1L) /* who gives up does not wait for a name server */ &&

@@ -1,7 +1,7 @@
 # columba.dll and its import library; included by cross/CMakeLists.txt.
 file(CONFIGURE OUTPUT include/sys/file.h CONTENT "/* posix.h has flock. */\n")
 configure_file(${SOURCES}/curl/COPYING licenses/curl.txt COPYONLY)
-target_compile_definitions(columba_options INTERFACE WIN32_LEAN_AND_MEAN NOGDI COLUMBA_CURL_LINKED)
+target_compile_definitions(columba_options INTERFACE WIN32_LEAN_AND_MEAN NOGDI)
 set(posix -include ${CMAKE_CURRENT_LIST_DIR}/posix.h)
 target_compile_options(columba_objects PRIVATE ${posix})
 set_property(SOURCE ${ROOT}/base/error.c ${ROOT}/trust/identity.c PROPERTY COMPILE_OPTIONS ${posix})

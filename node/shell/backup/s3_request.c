@@ -209,17 +209,11 @@ static void options_set(struct transfer *transfer)
 
 static CURLcode policy_perform(struct s3 *s3)
 {
-    struct http_policy policy = HTTP_POLICY_LINKED(s3->authorities);
-    if (!http_policy_apply(&policy, s3->curl, NULL) ||
-        !http_policy_bypass_proxy(&policy, s3->curl)) {
+    if (!http_policy_apply(curl_easy_setopt, s3->curl, NULL) ||
+        !http_policy_bypass_proxy(curl_easy_setopt, s3->curl)) {
         return CURLE_OUT_OF_MEMORY;
     }
-    CURLcode code;
-    do {
-        code = curl_easy_perform(s3->curl);
-    } while (http_policy_retry(&policy, s3->curl, code));
-    s3->authorities = policy.authorities;
-    return code;
+    return curl_easy_perform(s3->curl);
 }
 
 static CURLcode signed_perform(struct transfer *transfer, const char *url,

@@ -26,7 +26,6 @@ struct s3 {
     void *context;
     void *curl;
     struct s3_role *role; /* NULL: the configuration names a credentials file */
-    unsigned authorities; /* enum http_authorities, of the last request */
     /* Later requests then fail at once, so an outage never passes for a few missing objects. */
     bool has_failed;
     bool is_cancelled;

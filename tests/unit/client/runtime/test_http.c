@@ -1,9 +1,6 @@
 /* Requests to an endpoint: what is sent, and what each answer of the server means. */
-#undef dlopen /* those of the library are test_dlopen and test_dlsym */
-#undef dlsym
 #define CURL_DISABLE_TYPECHECK
 #include <curl/curl.h>
-#include <dlfcn.h>
 #include <fcntl.h>
 #include <sys/epoll.h>
 #include <sys/resource.h>
@@ -449,30 +446,14 @@ static void a_child_that_lets_go_leaves_its_parent_the_request(void **state)
     server_end();
 }
 
-/* Libraries and functions whose names have this in them are not there. */
-static const char *missing = "none is";
-
-void *test_dlopen(const char *name, int flags);
-void *test_dlsym(void *library, const char *name);
-
-/* Whichever of the two this machine has stands in for the other. */
-void *test_dlopen(const char *name, int flags)
-{
-    if (strstr(name, missing) != NULL || strstr("libcurl.so.4 libcurl-gnutls.so.4", name) == NULL) {
-        return NULL;
-    }
-    void *library = dlopen("libcurl.so.4", flags);
-    return library != NULL ? library : dlopen("libcurl-gnutls.so.4", flags);
-}
-
 /* In front of two functions of libcurl. */
-static __typeof__(curl_easy_setopt) *real_set;
-static __typeof__(curl_multi_info_read) *real_read;
+__typeof__(curl_easy_setopt) __real_curl_easy_setopt, __wrap_curl_easy_setopt;
+__typeof__(curl_multi_info_read) __real_curl_multi_info_read, __wrap_curl_multi_info_read;
 static unsigned refused_option; /* counts down; 0: none */
 static unsigned guards;         /* options that no server can tell, a bit for each */
 static CURLcode made_up;
 
-static CURLcode option_set(CURL *easy, CURLoption option, ...)
+CURLcode __wrap_curl_easy_setopt(CURL *easy, CURLoption option, ...)
 {
     va_list arguments;
     va_start(arguments, option);
@@ -485,48 +466,27 @@ static CURLcode option_set(CURL *easy, CURLoption option, ...)
               (option == CURLOPT_LOW_SPEED_LIMIT && value == 1000 ? 4u : 0) |
               (option == CURLOPT_CAPATH && value == 0 ? 8u : 0) |
               (option == CURLOPT_CAPATH && value != 0 ? 16U : 0);
-    return refused_option > 0 && --refused_option == 0 ? CURLE_UNKNOWN_OPTION
-                                                       : real_set(easy, option, value);
+    return refused_option > 0 && --refused_option == 0
+               ? CURLE_UNKNOWN_OPTION
+               : __real_curl_easy_setopt(easy, option, value);
 }
 
-static CURLMsg *end_read(CURLM *multi, int *out_left)
+CURLMsg *__wrap_curl_multi_info_read(CURLM *multi, int *out_left)
 {
-    CURLMsg *ended = real_read(multi, out_left);
+    CURLMsg *ended = __real_curl_multi_info_read(multi, out_left);
     if (ended != NULL && made_up != CURLE_OK) {
         ended->data.result = made_up;
     }
     return ended;
 }
 
-void *test_dlsym(void *library, const char *name)
-{
-    void *found = strstr(name, missing) != NULL ? NULL : dlsym(library, name);
-    if (found != NULL && strcmp(name, "curl_easy_setopt") == 0) {
-        *(void **)&real_set = found;
-        return (void *)option_set;
-    }
-    if (found != NULL && strcmp(name, "curl_multi_info_read") == 0) {
-        *(void **)&real_read = found;
-        return (void *)end_read;
-    }
-    return found;
-}
-
-static void either_libcurl_serves_if_it_is_whole_and_no_authorization_is_left_in_memory(
-    void **state)
+static void no_authorization_is_left_in_memory(void **state)
 {
     (void)state;
-    static const char *const names[] = {"libcurl",    "easy_strerror", "info_read",
-                                        "libcurl.so", "gnutls",        "none is"};
     static const char authorization[] = "Bearer of a secret that is long enough";
     server_begin();
     leftovers_secret_add(authorization);
-    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
-        missing = names[i];
-        assert_int_equal(made_for("https://a", authorization),
-                         i < 3 ? COLUMBA_ERROR_NOT_SUPPORTED : COLUMBA_ERROR_OK);
-        assert_non_null(strstr(told.text, "(libcurl.so.4): install it"));
-    }
+    assert_int_equal(made_for("https://a", authorization), COLUMBA_ERROR_OK);
     assert_int_equal(leftovers_secrets_found(), 0);
     server_end();
 }
@@ -560,43 +520,16 @@ static void nothing_is_asked_unless_libcurl_has_taken_every_option(void **state)
     server_end();
 }
 
-static void the_systems_ca_folder_is_tried_once_the_bundle_has_failed(void **state)
+static void a_failed_verification_ends_the_request(void **state)
 {
     (void)state;
-    guards = 0;
     server_begin();
-    assert_int_equal(guards & 24, 8);
     made_up = CURLE_PEER_FAILED_VERIFICATION;
     close(asked(HTTP_GET));
-    const int again = accepted(HTTP_GET);
-    assert_int_equal(guards & 24, 24);
-    made_up = CURLE_OK;
-    dprintf(again, "HTTP/1.1 200 So\r\nConnection: close\r\nContent-Length: 2\r\n\r\nok");
-    close(again);
     while (!is_told) {
         columba_dispatch(client, -1);
     }
-    assert_true(told.code == COLUMBA_ERROR_OK && told_bytes == 2);
-
-    /* Later requests begin with the folder. One that names its own authority is not repeated. */
-    const char *const ca_files[] = {NULL, "ours"};
-    for (size_t i = 0; i < 2; i++) {
-        http_destroy(http);
-        guards = 0;
-        http = http_create(client, &(struct columba_endpoint){.url = url, .ca_file = ca_files[i]},
-                           &told, &told);
-        assert_int_equal(guards & 24, ca_files[i] == NULL ? 16 : 8);
-        made_up = CURLE_PEER_FAILED_VERIFICATION;
-        close(asked(HTTP_GET));
-        if (ca_files[i] == NULL) {
-            close(accepted(HTTP_GET));
-        }
-        while (!is_told) {
-            columba_dispatch(client, -1);
-        }
-        assert_int_equal(told.code, COLUMBA_ERROR_UNTRUSTED);
-        assert_int_equal(guards & 24, ca_files[i] == NULL ? 24 : 8);
-    }
+    assert_int_equal(told.code, COLUMBA_ERROR_UNTRUSTED);
     made_up = CURLE_OK;
     server_end();
 }
@@ -617,10 +550,9 @@ int main(void)
         cmocka_unit_test(requests_beyond_the_limit_wait_and_then_reuse_a_connection),
         cmocka_unit_test(idle_connections_end_when_the_network_changes_or_the_program_is_suspended),
         cmocka_unit_test(a_child_that_lets_go_leaves_its_parent_the_request),
-        cmocka_unit_test(
-            either_libcurl_serves_if_it_is_whole_and_no_authorization_is_left_in_memory),
+        cmocka_unit_test(no_authorization_is_left_in_memory),
         cmocka_unit_test(nothing_is_asked_unless_libcurl_has_taken_every_option),
-        cmocka_unit_test(the_systems_ca_folder_is_tried_once_the_bundle_has_failed),
+        cmocka_unit_test(a_failed_verification_ends_the_request),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
