@@ -6,7 +6,6 @@
 
 #include "base/assert.h"
 #include "base/limits.h"
-#include "base/utf8.h"
 
 _Static_assert(UTF8PROC_VERSION_MAJOR == 2 && UTF8PROC_VERSION_MINOR == 8,
                "`newer` lists what this release knows beyond Unicode 14");
@@ -123,14 +122,31 @@ int uc_canonical_decomposition(ucs4_t character, ucs4_t *out_parts)
     return (int)character_map(character, NFD, out_parts);
 }
 
+int u8_mbtoucr(ucs4_t *out_character, const uint8_t *text, size_t size)
+{
+    utf8proc_int32_t character;
+    const utf8proc_ssize_t length = utf8proc_iterate(text, (utf8proc_ssize_t)size, &character);
+    *out_character = length > 0 ? (ucs4_t)character : REPLACEMENT_CHARACTER;
+    return length > 0 ? (int)length : -1;
+}
+
 int u8_mbtouc(ucs4_t *out_character, const uint8_t *text, size_t size)
 {
-    const size_t length = utf8_character(slice_of(text, size), out_character);
-    if (length == 0) {
-        *out_character = REPLACEMENT_CHARACTER;
-        return 1;
+    const int length = u8_mbtoucr(out_character, text, size);
+    return length > 0 ? length : 1;
+}
+
+const uint8_t *u8_check(const uint8_t *text, size_t size)
+{
+    for (size_t at = 0; at < size;) {
+        ucs4_t character;
+        const int length = u8_mbtoucr(&character, text + at, size - at);
+        if (length < 0) {
+            return text + at;
+        }
+        at += (size_t)length;
     }
-    return (int)length;
+    return NULL;
 }
 
 int u8_uctomb(uint8_t *out, ucs4_t character, int size)

@@ -1,11 +1,11 @@
 /*
- * The calls of libunistring that base/name.c and client/store/lists/words.c make, over utf8proc,
+ * The calls of libunistring that base/ and client/store/lists/words.c make, over utf8proc,
  * for builds that must have no LGPL code. Such a build supplies this header as <unicase.h>,
  * <unictype.h>, <uninorm.h> and <unistr.h>.
  *
  * The results are those of Unicode 14, as on Debian 12, because devices must accept the names that
  * the nodes accept, and find the words that they have stored. Each function supports only the
- * arguments that those two files pass. tests/phones/unicode compares the two libraries.
+ * arguments that those files pass. tests/phones/unicode compares the two libraries.
  */
 #ifndef COLUMBA_CLIENT_PLATFORM_UNICODE_UNICODE_H
 #define COLUMBA_CLIENT_PLATFORM_UNICODE_UNICODE_H
@@ -41,6 +41,10 @@ ucs4_t uc_tolower(ucs4_t character);
 
 /* A byte that begins no character yields U+FFFD. */
 int u8_mbtouc(ucs4_t *out_character, const uint8_t *text, size_t size);
+/* The same, but returns -1 there. */
+int u8_mbtoucr(ucs4_t *out_character, const uint8_t *text, size_t size);
+/* The first byte that begins no character; NULL: the text is valid. */
+const uint8_t *u8_check(const uint8_t *text, size_t size);
 /* Returns -1 for a surrogate. `size` is at least 4. */
 int u8_uctomb(uint8_t *out, ucs4_t character, int size);
 

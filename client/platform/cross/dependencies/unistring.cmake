@@ -1,4 +1,4 @@
-# The parts of libunistring that base/name.c and client/store/lists/words.c use. It is the release that
+# The parts of libunistring that base/ and client/store/lists/words.c use. It is the release that
 # Debian 12's nodes link, so every system accepts the same names and finds the same words.
 set(lib ${SOURCES}/libunistring/lib)
 foreach(name unitypes unistr unictype uninorm unicase uniwbrk)
@@ -18,7 +18,7 @@ configure_file(unistring_config.h unistring/config.h COPYONLY)
 configure_file(${lib}/unicase/special-casing.in.h unistring/unicase/special-casing.h COPYONLY)
 dependency(unistring libunistring/lib FILES
     u8-mbtouc.c u8-mbtouc-aux.c u8-mbtouc-unsafe.c u8-mbtouc-unsafe-aux.c u8-uctomb.c u8-uctomb-aux.c
-    u32-mbtouc-unsafe.c u32-uctomb.c u32-cpy.c u8-cpy.c
+    u8-mbtoucr.c u8-check.c u32-mbtouc-unsafe.c u32-uctomb.c u32-cpy.c u8-cpy.c
     unictype/categ_test.c unictype/categ_of.c unictype/categ_none.c unictype/combiningclass.c
     unictype/ctype_alnum.c unictype/pr_default_ignorable_code_point.c unictype/pr_soft_dotted.c
     unictype/pr_white_space.c
