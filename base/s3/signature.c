@@ -1,12 +1,12 @@
 #include "base/s3/signature.h"
 
+#include <md5.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
 
 #include "base/assert.h"
-#include "base/s3/md5.h"
 
 #define UNRESERVED "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.~"
 #define ALGORITHM "AWS4-HMAC-SHA256"
@@ -73,9 +73,12 @@ static void signed_header_add(struct signing *signing, const char *name, struct 
 /* A bucket with Object Lock rejects a PUT without it. */
 static void checksum_add(struct signing *signing, struct slice body)
 {
-    uint8_t digest[MD5_BYTES];
-    char text[sodium_base64_ENCODED_LEN(MD5_BYTES, sodium_base64_VARIANT_ORIGINAL)];
-    md5_digest(body, digest);
+    uint8_t digest[MD5_DIGEST_LENGTH];
+    char text[sodium_base64_ENCODED_LEN(MD5_DIGEST_LENGTH, sodium_base64_VARIANT_ORIGINAL)];
+    MD5_CTX state;
+    MD5Init(&state);
+    MD5Update(&state, body.data, body.size);
+    MD5Final(digest, &state);
     sodium_bin2base64(text, sizeof text, digest, sizeof digest, sodium_base64_VARIANT_ORIGINAL);
     signed_header_add(signing, "content-md5", slice_of_text(text));
 }

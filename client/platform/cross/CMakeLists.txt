@@ -43,9 +43,10 @@ if(SYSTEM STREQUAL wasm)
     return()
 endif()
 
+configure_file(${SOURCES}/libmd/COPYING licenses/libmd.txt COPYONLY)
 configure_file(${SOURCES}/wslay/COPYING licenses/wslay.txt COPYONLY)
 file(COPY ${ROOT}/client/include DESTINATION .)
-target_link_libraries(columba_objects PUBLIC wslay)
+target_link_libraries(columba_objects PUBLIC md wslay)
 
 # CMake's own rules for these systems pass options that Zig's linker lacks, and its generic system
 # has no shared libraries. So the library is linked as a program with -shared.

@@ -9,37 +9,12 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "base/s3/md5.h"
 #include "base/s3/response.h"
 #include "base/s3/signature.h"
 
 static struct s3_credentials credentials;
 static struct s3_headers headers;
 static char problem[S3_TEXT_BYTES];
-
-/* RFC 1321, appendix A.5, and the two lengths between which the padding takes another block. */
-static void md5_gives_the_published_digests(void **state)
-{
-    (void)state;
-    static const char *const cases[][2] = {
-        {"", "d41d8cd98f00b204e9800998ecf8427e"},
-        {"abc", "900150983cd24fb0d6963f7d28e17f72"},
-        {"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789",
-         "d174ab98d277d9f5a5611c2c9f419d9f"},
-        {"12345678901234567890123456789012345678901234567890123456789012345678901234567890",
-         "57edf4a22be3c955ac49da2e2107b67a"},
-        {"aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa",
-         "ef1772b6dff9a122358552954ad0df65"},
-        {"aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa",
-         "3b0c8ac703f828b04c6c197006d17218"},
-    };
-    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-        uint8_t digest[MD5_BYTES];
-        char digits[2 * MD5_BYTES + 1];
-        md5_digest(slice_of_text(cases[i][0]), digest);
-        assert_string_equal(sodium_bin2hex(digits, sizeof(digits), digest, MD5_BYTES), cases[i][1]);
-    }
-}
 
 /* With the key and the time of the examples in Amazon's "Signature Calculations for the
  * Authorization Header". Returns that header. */
@@ -170,7 +145,6 @@ static void headers_show_the_buckets_rules(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(md5_gives_the_published_digests),
         cmocka_unit_test(signatures_are_those_of_amazons_examples),
         cmocka_unit_test(a_put_has_a_checksum_and_a_temporary_key_its_token),
         cmocka_unit_test(a_credentials_file_reads_as_editors_save_it),

@@ -54,6 +54,12 @@ else()
     configure_file(${SOURCES}/wslay/lib/includes/wslay/wslayver.h.in ${made}/wslay/wslayver.h)
     dependency(wslay wslay/lib FILES *.c INCLUDES includes DEFINES ${wslay_${SYSTEM}})
 
+    # MD5, for S3. Its config.h has only what the other digests need.
+    file(CONFIGURE OUTPUT libmd/config.h CONTENT "")
+    configure_file(${SOURCES}/libmd/include/md5.h ${made}/md5.h COPYONLY)
+    dependency(md libmd/src FILES md5.c)
+    target_include_directories(md PRIVATE ${PROJECT_BINARY_DIR}/libmd)
+
     # macOS has a libcurl of its own, and needs only the headers.
     file(COPY ${SOURCES}/curl/include/curl DESTINATION ${made})
 endif()
