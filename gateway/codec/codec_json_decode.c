@@ -5,7 +5,6 @@
 #include "base/assert.h"
 #include "base/utf8.h"
 #include "gateway/codec/codec.h"
-#include "gateway/codec/surrogates.h"
 
 /* A request is one object with a few arrays. Each costs jansson a hundred times its text. */
 #define CONTAINERS_MAX 16u
@@ -274,8 +273,7 @@ static bool is_shallow(struct slice text, unsigned containers_max)
     return containers <= containers_max;
 }
 
-static json_t *text_parse(struct slice text, unsigned containers_max, struct arena *arena,
-                          struct status *status)
+static json_t *text_parse(struct slice text, unsigned containers_max, struct status *status)
 {
     /* RFC 8259, section 8.1, allows ignoring the byte order mark that Windows tools write. */
     const size_t mark_size = utf8_byte_order_mark_size(text.data, text.size);
@@ -288,15 +286,9 @@ static json_t *text_parse(struct slice text, unsigned containers_max, struct are
         return NULL;
     }
     text = text.size == 0 ? slice_of_text("{}") : text;
-    char *copy = arena_allocate(arena, text.size);
-    if (copy == NULL) {
-        status_no_memory(status);
-        return NULL;
-    }
-    memcpy(copy, text.data, text.size);
-    surrogates_replace(copy, text.size, "\\ufffd"); /* as a browser's binary encoder does */
     json_error_t error;
-    json_t *json = json_loadb(copy, text.size, JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL, &error);
+    json_t *json = json_loadb((const char *)text.data, text.size,
+                              JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL, &error);
     if (json == NULL) {
         status_fail(status, STATUS_INVALID_ARGUMENT, "invalid JSON at line %d, column %d: %s",
                     error.line, error.column, error.text);
@@ -313,7 +305,7 @@ ProtobufCMessage *codec_decode_json(const ProtobufCMessageDescriptor *type, stru
         return NULL;
     }
     struct decoder decoder = {.arena = arena, .status = status, .key = "the body"};
-    json_t *json = text_parse(bytes, containers_allowed(type), arena, status);
+    json_t *json = text_parse(bytes, containers_allowed(type), status);
     const bool is_valid = json != NULL && object_decode(&decoder, json, message);
     json_decref(json);
     return is_valid ? message : NULL;

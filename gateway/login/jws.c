@@ -5,7 +5,6 @@
 #include "base/assert.h"
 #include "base/utf8.h"
 #include "gateway/codec/codec.h"
-#include "gateway/codec/surrogates.h"
 
 #define BASE64URL sodium_base64_VARIANT_URLSAFE_NO_PADDING
 #define PEM_BEGIN "-----BEGIN"
@@ -321,9 +320,6 @@ static json_t *part_parse(const char *begin, const char *end, struct status *sta
     json_t *json = NULL;
     if (sodium_base642bin(text, sizeof(text), begin, (size_t)(end - begin), NULL, &size, NULL,
                           BASE64URL) == 0) {
-        /* Unused claims may hold anything. No name can hold this control character, so two users
-         * never become one. */
-        surrogates_replace((char *)text, size, "\\u001a");
         json = json_loadb((const char *)text, size,
                           JSON_REJECT_DUPLICATES | JSON_DECODE_INT_AS_REAL, NULL);
     }

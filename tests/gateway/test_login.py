@@ -49,7 +49,7 @@ class Login(Case):
             (token(sub="a\nb"), "sub"),
             (token(sub="a" * 513), "sub"),
             (token(sub="ann\0x"), "JWT"),
-            (token(sub="ann\ud83d"), "sub"),
+            (token(sub="ann\ud83d"), "JWT"),
             (token(did=None), "did"),
             (token(did=7), "did"),
             ("..", "JWT"),
@@ -66,8 +66,8 @@ class Login(Case):
             post("GetIdentity", headers={"Authorization": f"bearer {bearer}"}).status, 200
         )
 
-    def test_unused_claims_may_hold_anything(self):
-        bearer = token(account=2**64 - 1, name="Zoë \ud83d")
+    def test_unused_claims_may_hold_any_text_or_number(self):
+        bearer = token(account=2**64 - 1, name="Zoë 😀")
         self.assertEqual(post("GetIdentity", bearer=bearer).status, 200)
 
     def test_scopes_may_be_a_list(self):

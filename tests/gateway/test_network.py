@@ -50,11 +50,9 @@ class Network(Case):
             response = post("GetIdentity", bad, headers=GZIP)
             self.assert_error(response, 400, "invalid_argument", "gzip")
 
-    def test_text_that_was_cut_inside_an_emoji(self) -> None:
-        ann, _, room = self.group()
-        ann.call("Send", conversation=room, text="\ude00 \\ud83d \ud83d😀 \ud83d")
-        message = ann.call("GetHistory", conversation=room)["messages"][0]
-        self.assert_has(message, text="\ufffd \\ud83d \ufffd😀 \ufffd")
+    def test_text_that_was_cut_inside_an_emoji_is_rejected(self) -> None:
+        response = post("Send", b'{"conversation": "club", "text": "\\ud83d"}')
+        self.assert_error(response, 400, "invalid_argument", "invalid Unicode")
 
     def test_cookies_fit_beside_a_large_body(self) -> None:
         for headers in cookies(80, 100), cookies(1, 14000), {"X-Trace": "a" * 15800}:
