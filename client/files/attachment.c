@@ -1,6 +1,7 @@
 #include "client/files/attachment.h"
 
 #include <inttypes.h>
+#include <sodium.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -131,9 +132,9 @@ static void put_text(struct url *out, const char *text)
 
 static void put_hex(struct url *out, const uint8_t *bytes, size_t size)
 {
-    for (size_t i = 0; i < size; i++) {
-        put(out, "%02x", bytes[i]);
-    }
+    char digits[2 * COLUMBA_MEDIA_HASH_BYTES + 1]; /* no id or key is longer */
+    put(out, "%s", sodium_bin2hex(digits, sizeof(digits), bytes, size));
+    sodium_memzero(digits, sizeof(digits));
 }
 
 bool attachment_write(const struct attachment *attachment,
@@ -176,34 +177,11 @@ static bool take_place(const char **rest, enum columba_attachment_place *out)
     return false;
 }
 
-static int digit_of(char sign)
-{
-    if (sign >= '0' && sign <= '9') {
-        return sign - '0';
-    }
-    if (sign >= 'a' && sign <= 'f') {
-        return sign - 'a' + 10;
-    }
-    return sign >= 'A' && sign <= 'F' ? sign - 'A' + 10 : -1;
-}
-
-static bool take_byte(const char **rest, uint8_t *out)
-{
-    int high = digit_of((*rest)[0]), low = high < 0 ? -1 : digit_of((*rest)[1]);
-    if (low < 0) {
-        return false;
-    }
-    *out = (uint8_t)(16 * high + low);
-    *rest += 2;
-    return true;
-}
-
+/* sodium_hex2bin stops at the first byte that is no digit, so it never passes the text's end. */
 static bool take_hex(const char **rest, uint8_t *out, size_t size)
 {
-    bool is_taken = true;
-    for (size_t i = 0; is_taken && i < size; i++) {
-        is_taken = take_byte(rest, &out[i]);
-    }
+    const bool is_taken = sodium_hex2bin(out, size, *rest, 2 * size, NULL, NULL, NULL) == 0;
+    *rest += is_taken ? 2 * size : 0;
     return is_taken;
 }
 
@@ -214,7 +192,7 @@ static bool take_text(const char **rest, char *out, size_t room)
     while (is_plain(**rest) || **rest == '%') {
         uint8_t byte = (uint8_t) * *rest;
         *rest += 1;
-        if ((byte == '%' && (!take_byte(rest, &byte) || byte == 0)) || size + 1 == room) {
+        if ((byte == '%' && (!take_hex(rest, &byte, 1) || byte == 0)) || size + 1 == room) {
             return false;
         }
         out[size++] = (char)byte;

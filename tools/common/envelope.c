@@ -1,6 +1,7 @@
 #include "tools/common/envelope.h"
 
 #include <errno.h>
+#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -13,13 +14,8 @@ static json_t *id_json(const struct columba_id *id)
 
 static json_t *hash_json(const uint8_t *hash)
 {
-    static const char digits[] = "0123456789abcdef";
-    char text[2 * COLUMBA_MEDIA_HASH_BYTES];
-    for (size_t i = 0; i < COLUMBA_MEDIA_HASH_BYTES; i++) {
-        text[2 * i] = digits[hash[i] >> 4];
-        text[2 * i + 1] = digits[hash[i] & 15u];
-    }
-    return json_stringn(text, sizeof(text));
+    char text[2 * COLUMBA_MEDIA_HASH_BYTES + 1];
+    return json_string(sodium_bin2hex(text, sizeof(text), hash, COLUMBA_MEDIA_HASH_BYTES));
 }
 
 static json_t *mentions_json(const struct columba_envelope *envelope)
@@ -101,11 +97,8 @@ static const char *read_hash(const json_t *value, struct envelope_read *read)
         return NULL;
     }
     bool is_hash = text && json_string_length(value) == 2 * COLUMBA_MEDIA_HASH_BYTES &&
-                   strspn(text, "0123456789abcdefABCDEF") == 2 * COLUMBA_MEDIA_HASH_BYTES;
-    for (size_t i = 0; is_hash && i < COLUMBA_MEDIA_HASH_BYTES; i++) {
-        const char digits[3] = {text[2 * i], text[2 * i + 1], '\0'};
-        read->media_hash[i] = (uint8_t)strtoul(digits, NULL, 16);
-    }
+                   sodium_hex2bin(read->media_hash, COLUMBA_MEDIA_HASH_BYTES, text,
+                                  json_string_length(value), NULL, NULL, NULL) == 0;
     read->envelope.media_hash = read->media_hash;
     return is_hash ? NULL : "\"media_hash\" is not 64 hexadecimal digits";
 }
