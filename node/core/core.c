@@ -10,15 +10,12 @@
 #include "node/core/coordinator/sync/typing_screen.h"
 #include "node/core/machine/answer.h"
 #include "node/core/machine/clock.h"
-#include "node/core/machine/doubts.h"
 #include "node/core/machine/tail.h"
-#include "node/core/machine/write_ring.h"
 #include "node/core/replica/acceptor.h"
 #include "node/core/replica/collect.h"
 #include "node/core/replica/committed.h"
 #include "node/core/replica/compare.h"
 #include "node/core/replica/page/dead_runs_kept.h"
-#include "node/core/replica/page/inbox_index.h"
 #include "node/core/replica/log/fanout.h"
 #include "node/core/replica/log/fold.h"
 #include "node/core/replica/ids_bound.h"
@@ -39,12 +36,14 @@
 #include "node/core/task/repair/hint_replay.h"
 #include "node/core/task/repair/scrub.h"
 #include "node/core/task/repair/scrub_notes.h"
+#include "node/core/task/repair/scrub_row.h"
 #include "node/core/task/peer_change.h"
 #include "node/core/task/delivery/push.h"
 #include "node/core/task/delivery/takeover.h"
 #include "node/core/task/cleanup/change_trim.h"
 #include "node/core/task/cleanup/erase_batch.h"
 #include "node/core/task/cleanup/trim.h"
+#include "node/core/write_observers.h"
 
 /* With nothing due, the core still wants to look this often. */
 #define IDLE_TICK_MS 1000u
@@ -64,15 +63,12 @@ void core_now(struct core *core, uint64_t monotonic_ms, uint64_t unix_ms)
 static void request_from_node(struct core *core, const struct message *message, uint16_t node,
                               const struct answer_to *to)
 {
+    write_observe_request(core, node, message);
     switch (message->type) {
     case MESSAGE_WRITE:
         if (message->write.relay_count > 0) {
             replica_relay(core, &message->write, node, to);
         }
-        if (message->write.is_repair) {
-            slow_start_note_repair(core);
-        }
-        recounts_note(core, &message->write, node);
         replica_write(core, &message->write, to);
         break;
     case MESSAGE_READ:
@@ -154,7 +150,6 @@ static void event_request(struct core *core, const struct event *event)
         news_reader_note(core, event->request.node, &event->request.message->log_read.user);
     }
     activity_hear(core, event->request.node);
-    doubts_record_request(core, event->request.node, event->request.message);
     request_from_node(core, event->request.message, event->request.node, &to);
 }
 
@@ -312,24 +307,6 @@ static bool takes_erase_notes(const struct core *core)
     return core->erase.batch != NULL && core->erase.batch->notes.is_on;
 }
 
-/* Not in batch_write, because a step can still take its writes back. Not inlined, because most
- * effects are no writes, and would pay for its registers. */
-static __attribute__((noinline)) void write_observe(struct core *core, const struct effect *effect)
-{
-    const struct slice key = effect->write.key;
-    history_cache_write(&core->history_cache, key, effect->write.value, core->batch.open);
-    if (row_key_table(key) == TABLE_INBOX) {
-        inbox_indexes_write(core->inbox_indexes, key, core->batch.open);
-    }
-    if (core->fingerprints.has_key) {
-        fingerprints_write(core, key, effect->write.value);
-    }
-    if (takes_erase_notes(core) && effect->type == EFFECT_MERGE) {
-        struct erase_batch *erasure = core->erase.batch;
-        erase_notes_test(&erasure->notes, &erasure->pass, key, effect->write.value);
-    }
-}
-
 bool core_effect_next(struct core *core, struct effect *out_effect)
 {
     if (takes_erase_notes(core) && erase_notes_effect(&core->erase.batch->notes, out_effect)) {
@@ -343,7 +320,7 @@ bool core_effect_next(struct core *core, struct effect *out_effect)
     }
     if (out_effect->type == EFFECT_MERGE || out_effect->type == EFFECT_DROP ||
         out_effect->type == EFFECT_INGEST) {
-        write_observe(core, out_effect);
+        write_observe_effect(core, out_effect);
     }
     return true;
 }
@@ -358,7 +335,7 @@ uint64_t core_batch_close(struct core *core)
     hints_batch_close(core);
     tasks_batch_close(core);
     ids_bound_close(core);
-    write_ring_batch_close(core);
+    scrub_batch_close(core);
     sessions_batch_closed(core);
     core->batch.has_writes = false;
     COLUMBA_ASSERT(core->outbox.open_row == NULL && !core->user_log.tail.is_open);

@@ -4,7 +4,6 @@
 #include "base/bytes.h"
 #include "node/core/machine/mail.h"
 #include "node/core/machine/partition.h"
-#include "node/core/machine/write_ring.h"
 #include "node/core/state.h"
 #include "node/store/row/key.h"
 #include "node/store/row/row.h"
@@ -95,7 +94,6 @@ static bool ballot_note(struct core *core, struct op *op)
         row_writer_cell(&row, &state);
     }
     struct key_bytes key = row_key_encode(&judging->key);
-    write_ring_add(core, judging->key.token);
     return batch_write(core, EFFECT_MERGE, key_slice(&key), row_writer_done(&row));
 }
 

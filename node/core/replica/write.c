@@ -6,7 +6,6 @@
 #include "node/core/machine/answer.h"
 #include "node/core/machine/clock.h"
 #include "node/core/machine/partition.h"
-#include "node/core/machine/write_ring.h"
 #include "node/core/replica/page/dead_runs_kept.h"
 #include "node/core/replica/log/fold.h"
 #include "node/core/replica/growth.h"
@@ -15,8 +14,8 @@
 #include "node/core/replica/look.h"
 #include "node/core/replica/page/newest.h"
 #include "node/core/state.h"
+#include "node/core/write_observers.h"
 #include "node/store/row/key.h"
-#include "node/store/row/message_end.h"
 #include "node/store/row/row.h"
 
 static void write_refuse(struct core *core, const struct answer_to *to, enum columba_error error)
@@ -137,39 +136,6 @@ static enum columba_error write_check(struct core *core, const struct message_wr
     return rows_check(core, write, has_form);
 }
 
-/* A conversation's row that passes by tells the membership version it will have. */
-static void version_note(struct core *core, const struct id *conversation, struct slice row)
-{
-    struct cell cell;
-    if (row_find(row, COLUMN_CONVERSATION_MEMBERSHIP_VERSION, &cell) && cell.value.size == 8) {
-        version_cache_raise(&core->versions, conversation, bytes_get_u64_be(cell.value.data),
-                            core->batch.open);
-    }
-}
-
-/* True: some page would show the row. What is left of a message none does. */
-static bool message_note(struct core *core, const struct message_write *write,
-                         const struct packed_row *row)
-{
-    struct id clustering;
-    struct cell cell;
-    if (!id_from_slice(row->clustering, &clustering) || message_is_left(row->row)) {
-        return false;
-    }
-    const bool is_deletion = row_find(row->row, COLUMN_MESSAGE_DELETED, &cell);
-    const struct id message = clustering_to_id(TABLE_MESSAGE, clustering.bytes);
-    leads_note(&core->leads, leads_key(&write->partition), &message, core->unix_ms + CLOCK_WARN_MS,
-               core->unix_ms + CLOCK_AHEAD_MAX_MS);
-    tombstone_probe_note(&core->tombstone_probe,
-                         &(struct probe_origin){write->partition, clustering}, is_deletion);
-    if (is_deletion) {
-        dead_runs_delete(&core->dead_runs, &write->partition, &clustering);
-    } else {
-        dead_runs_write(&core->dead_runs, &write->partition, &clustering);
-    }
-    return true;
-}
-
 /* All of them or none. */
 static bool rows_gather(struct core *core, const struct message_write *write, uint64_t token)
 {
@@ -194,16 +160,9 @@ static bool rows_gather(struct core *core, const struct message_write *write, ui
             effects_cut(&core->effects, before);
             return false;
         }
-        if (row.table == TABLE_MESSAGE) {
-            has_messages = message_note(core, write, &row) || has_messages;
-        } else if (row.table == TABLE_CONVERSATION) {
-            version_note(core, &write->partition, row.row);
-        } else if (row.table == TABLE_POSITION) {
-            sessions_meet_row(core, &write->partition, &row);
-        } else if (row.table == TABLE_INBOX) {
+        has_messages |= write_observe_row(core, &write->partition, &row);
+        if (row.table == TABLE_INBOX) {
             newest_note(&newest, &row);
-        } else if (collect_is_of_application(row.table)) {
-            collect_note(core, &write->partition, row.clustering);
         }
     }
     if (!newest_gather(core, &newest, &key) ||
@@ -254,9 +213,6 @@ static enum columba_error write_gather(struct core *core, const struct message_w
     }
     if (!rows_gather(core, write, token)) {
         return ERR_NO_MEMORY;
-    }
-    if (!write->is_repair) {
-        write_ring_add(core, token);
     }
     core->counters.replica_writes++;
     core->counters.reserve_writes += core->disk_is_full && write->reserve != RESERVE_NONE;

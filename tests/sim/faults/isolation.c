@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "node/core/replica/log/fanout.h"
 #include "node/core/state.h"
+#include "node/core/write_observers.h"
 #include "ring/token.h"
 #include "tests/sim/faults/rings.h"
 #include "tests/sim/host/host.h"
@@ -140,6 +141,8 @@ static void crash_run(struct scene *scene)
     memcpy(fanout.conversation.bytes, scene->inbox.clustering, ID_BYTES);
     const uint64_t batch = core->batch.open;
     const struct answer_to nobody = {.op = UINT64_MAX};
+    write_observe_request(core, core->cluster.self,
+                          &(struct message){.type = MESSAGE_FANOUT, .fanout = fanout});
     replica_fanout(core, &fanout, &nobody);
     host_effects_drain(scene->coordinator);
     host_turn_soon(scene->coordinator);

@@ -3,11 +3,9 @@
 #include "base/assert.h"
 #include "node/core/machine/answer.h"
 #include "node/core/machine/partition.h"
-#include "node/core/machine/write_ring.h"
 #include "node/core/replica/log/fold.h"
 #include "node/core/replica/session/news.h"
 #include "node/core/state.h"
-#include "ring/token.h"
 
 static enum columba_error fanout_check(struct core *core, const struct message_fanout *fanout)
 {
@@ -79,7 +77,6 @@ static enum columba_error events_append(struct core *core, const struct message_
         if (user == NULL) {
             return ERR_NO_MEMORY;
         }
-        write_ring_add(core, token_of_partition(PARTITION_USER, &fanout->users[i]));
         fold_long_tail(core, user);
         if (fanout->is_channel && id_equal(&fanout->users[i], &fanout->conversation)) {
             news_tell(core, &fanout->conversation);

@@ -41,8 +41,9 @@ struct replay {
 struct replayed {
     op_ref replay;
     uint32_t row;
-    bool is_write;
-    uint64_t token; /* of a write */
+    /* Its tokens lie between these. */
+    uint64_t first;
+    uint64_t last;
 };
 
 static struct hint_target *target_of(struct core *core, const struct replay *replay)
@@ -287,9 +288,7 @@ static void replayed_end(struct core *core, struct op *op, enum columba_error er
         core->counters.hints_delivered++;
     } else if (is_done) {
         core->counters.hints_refused++;
-        if (replayed->is_write) {
-            doubts_add(core, replay->node, replayed->token, replayed->token);
-        }
+        doubts_add(core, replay->node, replayed->first, replayed->last);
     } else {
         replay->has_failed = true;
         replay->failed_from =
@@ -315,6 +314,22 @@ static void replayed_timed_out(struct core *core, struct op *op)
     replayed_end(core, op, ERR_TIMEOUT);
 }
 
+/* The message is gone when its response arrives, and a fan-out has too many tokens to keep. */
+static void tokens_bound(const struct message *message, struct replayed *replayed)
+{
+    if (message->type == MESSAGE_WRITE) {
+        replayed->first = replayed->last =
+            token_of_partition(message->write.partition_kind, &message->write.partition);
+        return;
+    }
+    COLUMBA_ASSERT(message->type == MESSAGE_FANOUT);
+    for (uint32_t i = 0; i < message->fanout.user_count; i++) {
+        const uint64_t token = token_of_partition(PARTITION_USER, &message->fanout.users[i]);
+        replayed->first = i == 0 || token < replayed->first ? token : replayed->first;
+        replayed->last = token > replayed->last ? token : replayed->last;
+    }
+}
+
 /* False: no room among the operations. */
 static bool message_send(struct core *core, struct op *page, const struct message *message)
 {
@@ -329,11 +344,7 @@ static bool message_send(struct core *core, struct op *page, const struct messag
         return false;
     }
     *replayed = (struct replayed){.replay = op_reference(page), .row = replay->begun_count - 1};
-    if (message->type == MESSAGE_WRITE) {
-        replayed->is_write = true;
-        replayed->token =
-            token_of_partition(message->write.partition_kind, &message->write.partition);
-    }
+    tokens_bound(message, replayed);
     op->request = replayed;
     op->answered = replayed_answered;
     op_deadline_set(core, op, DEADLINE_WRITE, replayed_timed_out);

@@ -3,7 +3,6 @@
 #include <xxhash.h>
 
 #include "node/core/machine/doubts.h"
-#include "node/core/machine/write_ring.h"
 #include "node/core/state.h"
 #include "node/core/task/repair/before_22/rounds.h"
 #include "node/core/task/repair/reconcile.h"
@@ -20,10 +19,8 @@ int repair_init(struct repair *repair, struct memory *memory, const struct clust
     *repair = (struct repair){.due_ms = UINT64_MAX, .stretch.last = UINT64_MAX /* behind it */};
     repair->reconcile = memory_allocate(memory, sizeof(*repair->reconcile));
     repair->scrub = scrub_create(memory, cluster);
-    repair->doubts = doubts_create(memory, cluster->peer_count);
-    repair->write_ring = memory_allocate_zero(memory, sizeof(*repair->write_ring));
-    if (repair->reconcile == NULL || repair->scrub == NULL || repair->doubts == NULL ||
-        repair->write_ring == NULL) {
+    repair->doubts = doubts_create(memory, cluster->peer_count, cluster->self);
+    if (repair->reconcile == NULL || repair->scrub == NULL || repair->doubts == NULL) {
         return -1;
     }
     reconcile_init(repair->reconcile);
@@ -35,12 +32,10 @@ void repair_clear(struct repair *repair, struct memory *memory)
     repair_map_clear(&repair->map, memory);
     memory_release(memory, repair->reconcile);
     scrub_destroy(repair->scrub, memory);
-    memory_release(memory, repair->doubts);
-    memory_release(memory, repair->write_ring);
+    doubts_destroy(repair->doubts, memory);
     repair->reconcile = NULL;
     repair->scrub = NULL;
     repair->doubts = NULL;
-    repair->write_ring = NULL;
 }
 
 uint64_t repair_through_ms(const struct core *core, uint64_t first, uint64_t last)

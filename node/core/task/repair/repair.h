@@ -19,7 +19,6 @@ struct core;
 struct doubts;
 struct reconcile;
 struct scrub;
-struct write_ring;
 
 enum comparison_state {
     COMPARISON_NONE,
@@ -40,7 +39,7 @@ struct repair {
     bool uses_scrub;
     struct scrub *scrub;
     struct doubts *doubts;
-    struct write_ring *write_ring;
+    uint64_t ring_saved; /* so many tokens of the write ring are in a batch */
     struct repair_map map;
     struct repair_order order;
     uint8_t state;               /* enum comparison_state */

@@ -14,8 +14,10 @@
 #define TIME_BYTES (4 * sizeof(uint64_t))
 /* Of doubts, and of times: together a fifth of a frame. */
 #define ENTRIES_MAX 4096U
-/* A coordinator that is still up this long after a write has stored its hints. */
-#define HINTED_AFTER_MS 60000U
+/* A peer that is still up has run until at least this long ago. */
+#define STALL_MAX_MS 60000U
+/* Of a coordinator's last writes. More are worth a note, whose response shows them settled. */
+#define UNSETTLED_MAX 1024U
 /* Hints on a node that is down are given up after so many times repair_pause: enough for a reboot.
  */
 #define HINTS_AWAITED_PAUSES 10U
@@ -308,6 +310,7 @@ static void note_answered(struct core *core, struct op *op, uint16_t node,
         peer->isolated_ms = 0;
     }
     note_apply(core, node, &message->repair_note);
+    doubts_settle(core, node, sent->sent_ms);
     note_end(core, op);
 }
 
@@ -367,6 +370,24 @@ static void note_send(struct core *core, uint16_t node)
     mail_ask(core, node, op_reference(op), message);
 }
 
+static bool has_writes_to_settle(const struct core *core, uint16_t node)
+{
+    const struct recent_tokens *recent = &core->repair.doubts->recent[node];
+    return recent->count - recent_tokens_first(recent) > UNSETTLED_MAX &&
+           core->now_ms >= recent_tokens_used_ms(recent) + doubts_settling_ms(core);
+}
+
+/* A new process's requests say nothing of the hints that the last one owed. */
+static void writes_settle(struct core *core, uint16_t node)
+{
+    const struct scrub_peer *peer = &core->repair.scrub->peers[node];
+    if (peer->is_confirmed || peer->seen_ms == 0) {
+        const uint64_t used_ms = recent_tokens_used_ms(&core->repair.doubts->recent[node]);
+        const uint64_t up_ms = core->now_ms - MIN(core->now_ms, STALL_MAX_MS);
+        doubts_settle(core, node, MAX(MIN(used_ms, core->now_ms), up_ms));
+    }
+}
+
 static bool note_is_due(const struct core *core, uint16_t node)
 {
     const struct scrub *scrub = core->repair.scrub;
@@ -377,14 +398,14 @@ static bool note_is_due(const struct core *core, uint16_t node)
     if (peer->told_full != core->disk_is_full) {
         return true;
     }
-    /* Peers must hear of a crash before new writes displace the last ones that they recall. */
+    /* Peers should hear of a crash before new writes overflow the last ones that they recall. */
     const bool has_crashed =
         scrub->peers[core->cluster.self].crashed_start == core->config.start_count;
     const bool is_urgent = has_crashed || core->repair.order.task != 0;
     if (!is_urgent && core->now_ms < core->started_ms + core->config.repair_pause_ms) {
         return false;
     }
-    if (peer->isolated_ms != 0) {
+    if (peer->isolated_ms != 0 || has_writes_to_settle(core, node)) {
         return true;
     }
     /* The end of a rebuild is polled for: a response may have overtaken a note that reported it. */
@@ -413,18 +434,15 @@ static void absence_poll(struct core *core, uint16_t node)
 void scrub_notes_poll(struct core *core)
 {
     for (uint16_t node = 0; node < core->cluster.peer_count; node++) {
-        struct recent_writes *recent = &core->repair.doubts->recent[node];
         if (node == core->cluster.self) {
+            doubts_settle(core, node, core->now_ms);
             continue;
         }
         if (core->cluster.peers[node].state != PEER_UP) {
             absence_poll(core, node);
             continue;
         }
-        if (core->repair.scrub->peers[node].is_confirmed &&
-            core->now_ms >= recent->last_ms + HINTED_AFTER_MS) {
-            recent->count = 0;
-        }
+        writes_settle(core, node);
         if (note_is_due(core, node)) {
             note_send(core, node);
         }

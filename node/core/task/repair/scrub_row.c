@@ -6,9 +6,9 @@
 #include "base/assert.h"
 #include "base/cursor.h"
 #include "node/core/machine/doubts.h"
-#include "node/core/machine/write_ring.h"
 #include "node/core/state.h"
 #include "node/core/task/repair/scrub_state.h"
+#include "node/core/task/repair/write_ring.h"
 
 #define ROW_NAME "repair"
 #define HEAD_BYTES ((size_t)40)
@@ -106,6 +106,7 @@ static void range_write(const struct core *core, const struct scrub_range *range
 bool scrub_save(struct core *core)
 {
     struct scrub *scrub = core->repair.scrub;
+    const bool trusts_ring = write_ring_is_complete(core);
     const size_t size = row_bytes_max(core);
     uint8_t *buffer = effects_allocate(&core->effects, size);
     if (buffer == NULL) {
@@ -116,7 +117,7 @@ bool scrub_save(struct core *core)
     writer_u64(&writer, core->config.log_incarnation);
     writer_u64(&writer, core->config.start_count);
     writer_u8(&writer, (uint8_t)((scrub->is_closed ? ROW_IS_CLEAN : 0) |
-                                 (core->format >= WRITE_RING_SINCE ? ROW_HAS_WRITE_RING : 0) |
+                                 (trusts_ring ? ROW_HAS_WRITE_RING : 0) |
                                  (scrub->order_has_doubts ? ROW_ORDER_HAS_DOUBTS : 0) |
                                  (scrub->syncs_periodically ? ROW_SYNCS_PERIODICALLY : 0)));
     writer_u64(&writer, core->repair.order.task);
@@ -135,10 +136,19 @@ bool scrub_save(struct core *core)
         return false;
     }
     scrub->saved_ms = core->now_ms;
+    scrub->trusts_ring = trusts_ring;
     scrub->must_save = false;
     scrub->has_unsaved = false;
     core->repair.doubts->has_unsaved = false;
     return true;
+}
+
+void scrub_batch_close(struct core *core)
+{
+    if (core->repair.scrub->trusts_ring && !write_ring_is_complete(core)) {
+        (void)scrub_save(core); /* without memory, the next batch takes it */
+    }
+    write_ring_batch_close(core);
 }
 
 /* ---- loading ---- */
@@ -260,7 +270,7 @@ struct load {
     bool has_row;
     bool is_valid; /* readable, and this directory's */
     bool is_clean;
-    bool has_write_ring; /* of the last start */
+    bool has_write_ring; /* a complete one, of the last start */
     bool synced_periodically;
 };
 
@@ -361,6 +371,6 @@ enum columba_error scrub_load(struct core *core, struct engine *engine, struct s
         doubts_add(core, core->cluster.self, 0, UINT64_MAX);
     }
     /* The row of this start vouches for its ring, and takes over the doubts of the last one. */
-    scrub->must_save |= core->format >= WRITE_RING_SINCE;
+    scrub->must_save = true;
     return COLUMBA_OK;
 }

@@ -27,5 +27,7 @@ struct scrub_start {
 enum columba_error scrub_load(struct core *core, struct engine *engine, struct scrub_start start);
 /* Puts the row into the open batch. False: no memory. */
 bool scrub_save(struct core *core);
+/* Saves the write ring. The batch in which that overflows also makes a crash doubt all ranges. */
+void scrub_batch_close(struct core *core);
 
 #endif

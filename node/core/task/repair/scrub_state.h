@@ -120,6 +120,7 @@ struct scrub {
     uint64_t saved_ms;
     bool has_unsaved;
     bool must_save;        /* at the next tick */
+    bool trusts_ring;      /* the saved row says that the write ring is complete */
     bool order_has_doubts; /* an operator's repair has taken the place of this node's doubts */
     bool clock_was_wrong;
     bool syncs_periodically;

@@ -10,12 +10,14 @@
 
 #include "base/bytes.h"
 #include "node/core/machine/doubts.h"
-#include "node/core/machine/write_ring.h"
 #include "node/core/state.h"
 #include "node/core/task/repair/scrub.h"
 #include "node/core/task/repair/scrub_pace.h"
 #include "node/core/task/repair/scrub_report.h"
 #include "node/core/task/repair/scrub_row.h"
+#include "node/core/task/repair/write_ring.h"
+#include "node/core/write_observers.h"
+#include "proto/happening.h"
 #include "ring/token.h"
 #include "tests/unit/node/core/support/race_world.h"
 #include "tests/unit/node/core/support/congestion.h"
@@ -435,12 +437,26 @@ static void a_crash_of_all_replicas_costs_a_comparison_of_their_last_writes(void
     assert_in_range(race_looked(world) - STORED, 1, 200);
 }
 
-static void a_crash_before_the_upgrade_is_finalized_doubts_everything(void **state)
+/* Releases before 0.6.0 wrote this row, and kept no ring. */
+static void a_crash_with_a_row_that_names_no_write_ring_doubts_everything(void **state)
 {
     (void)state;
-    core_format_set(core_of(first), WRITE_RING_SINCE - 1);
-    core_of(first)->repair.scrub->must_save = true;
-    run(DELAY_MS);
+    enum { FLAGS_AT = 17, HAS_WRITE_RING = 8 };
+    const struct key_bytes key = local_meta_key("repair");
+    struct engine *engine = race_engine(world, first);
+    struct arena arena;
+    struct slice row;
+    arena_init(&arena, memory_system(), MIB);
+    assert_int_equal(
+        engine->table->get(engine, SPACE_LOCAL, TIER_ALL, key_slice(&key), &arena, &row),
+        COLUMBA_OK);
+    assert_int_equal(row.data[FLAGS_AT], HAS_WRITE_RING);
+    ((uint8_t *)(uintptr_t)row.data)[FLAGS_AT] = 0;
+    struct engine_batch *batch = engine->table->batch_create(engine);
+    engine->table->batch_put(batch, key_slice(&key), row);
+    assert_int_equal(engine->table->commit(engine, batch, true), COLUMBA_OK);
+    engine->table->batch_destroy(batch);
+    arena_clear(&arena);
     rows_store(first, 5, 1);
     crash(first, (struct scrub_start){0});
     run(10 * DELAY_MS);
@@ -454,25 +470,135 @@ static bool is_doubted(uint16_t node, uint64_t doubted)
     return index < spans->count && spans->all[index].first <= doubted;
 }
 
+static struct id recipient_of(uint32_t number)
+{
+    return id_of_name(ID_USER, slice_of(&number, sizeof number));
+}
+
+static bool recipient_is_doubted(uint16_t node, uint32_t number)
+{
+    const struct id recipient = recipient_of(number);
+    return is_doubted(node, token_of_partition(PARTITION_USER, &recipient));
+}
+
+/* The replica commits a fan-out to each of these recipients. No time passes. */
+static void fanouts_arrive(uint16_t replica, uint16_t coordinator, uint32_t from, uint32_t count)
+{
+    for (uint32_t number = from; number < from + count; number++) {
+        const struct id recipient = recipient_of(number);
+        const struct message fanout = {.type = MESSAGE_FANOUT,
+                                       .fanout = {.users = &recipient, .user_count = 1}};
+        write_observe_request(core_of(replica), coordinator, &fanout);
+    }
+    core_of(replica)->batch.has_writes = true;
+    race_settle(world);
+}
+
+static void coordinator_vanishes(void)
+{
+    reachable_set(first, false);
+    for (unsigned i = 0; token_spans_count(&core_of(second)->repair.doubts->spans, second) == 0;
+         i++) {
+        assert_in_range(i, 0, 1000);
+        run(STEP_MS);
+    }
+}
+
 static void the_ring_keeps_the_newest_tokens(void **state)
 {
     (void)state;
-    const uint64_t batches[] = {1, WRITE_RING_ROW_TOKENS, 2 * WRITE_RING_TOKENS + 5, 100};
-    uint64_t count = 0;
+    const uint32_t batches[] = {1, WRITE_RING_ROW_TOKENS, 2 * WRITE_RING_TOKENS + 5, 100};
+    uint32_t count = 0;
     for (size_t i = 0; i < sizeof(batches) / sizeof(*batches); i++) {
-        for (uint64_t left = batches[i]; left > 0; left--) {
-            count++;
-            write_ring_add(core_of(first), 2 * count);
-        }
-        core_of(first)->repair.scrub->must_save = true;
-        run(DELAY_MS);
+        fanouts_arrive(first, first, count, batches[i]);
+        count += batches[i];
+        run(8 * DELAY_MS);
     }
     crash(first, (struct scrub_start){0});
-    for (uint64_t age = 0; age < WRITE_RING_TOKENS - WRITE_RING_ROW_TOKENS; age++) {
-        assert_true(is_doubted(first, 2 * (count - age)));
+    for (uint32_t age = 1; age <= WRITE_RING_TOKENS - WRITE_RING_ROW_TOKENS; age++) {
+        assert_true(recipient_is_doubted(first, count - age));
     }
-    assert_false(is_doubted(first, 2 * (count - WRITE_RING_TOKENS)));
-    assert_false(is_doubted(first, 2 * count - 1));
+    assert_false(recipient_is_doubted(first, count - WRITE_RING_TOKENS - 1));
+}
+
+static void messages_to_one_group_displace_no_other_write(void **state)
+{
+    (void)state;
+    enum { GROUP = 1000, OTHER = GROUP, NOBODY };
+    fanouts_arrive(second, first, OTHER, 1);
+    for (unsigned message = 0; message < 100; message++) {
+        fanouts_arrive(second, first, 0, GROUP);
+    }
+    coordinator_vanishes();
+    assert_true(recipient_is_doubted(second, OTHER));
+    assert_false(recipient_is_doubted(second, NOBODY));
+    fanouts_arrive(third, third, OTHER, 1);
+    for (unsigned message = 0; message < 100; message++) {
+        fanouts_arrive(third, third, 0, GROUP);
+    }
+    crash(third, (struct scrub_start){0});
+    assert_true(recipient_is_doubted(third, OTHER));
+    assert_false(recipient_is_doubted(third, NOBODY));
+}
+
+static void a_crash_while_the_ring_has_overflowed_doubts_everything(void **state)
+{
+    (void)state;
+    fanouts_arrive(first, first, 0, 1);
+    run(DELAY_MS);
+    fanouts_arrive(first, first, 1, WRITE_RING_TOKENS);
+    crash(first, (struct scrub_start){0});
+    assert_true(recipient_is_doubted(first, 0));
+}
+
+static void a_coordinator_lost_after_too_many_writes_makes_a_replica_doubt_everything(void **state)
+{
+    (void)state;
+    fanouts_arrive(second, first, 0, WRITE_RING_TOKENS + 1);
+    coordinator_vanishes();
+    assert_true(recipient_is_doubted(second, 0));
+}
+
+static void a_coordinator_that_outlives_too_many_writes_costs_no_comparison(void **state)
+{
+    (void)state;
+    const uint64_t comparisons_before = core_of(second)->counters.comparisons;
+    fanouts_arrive(second, first, 0, WRITE_RING_TOKENS + 1);
+    run(8 * DELAY_MS);
+    reachable_set(first, false);
+    run(5 * DELAY_MS);
+    assert_int_equal(core_of(second)->counters.comparisons, comparisons_before);
+}
+
+static void the_writes_of_a_new_process_do_not_settle_those_of_the_last(void **state)
+{
+    (void)state;
+    fanouts_arrive(second, first, 0, 1);
+    deaf = second;
+    lost_type = MESSAGE_REPAIR_NOTE;
+    race_gossip(world, second, first, false);
+    race_gossip(world, second, first, true);
+    core_of(second)->repair.scrub->peers[first].is_note_in_flight = true; /* and stays so */
+    for (uint32_t round = 0; round < 4; round++) {
+        run(5 * DELAY_MS);
+        fanouts_arrive(second, first, 1 + round * WRITE_RING_TOKENS / 2, WRITE_RING_TOKENS / 2);
+    }
+    coordinator_vanishes();
+    assert_true(recipient_is_doubted(second, 0));
+}
+
+static void a_rejected_hint_of_a_fanout_is_a_doubt_of_its_recipients(void **state)
+{
+    (void)state;
+    const struct id users[] = {user, recipient_of(0), recipient_of(1)};
+    const struct message invalid = {
+        .type = MESSAGE_FANOUT,
+        .fanout = {.kind = ARRIVAL_HAS_LIFETIME, .users = users, .user_count = 3}};
+    rows_store(second, 5, 1);
+    hints_keep(core_of(first), third, &invalid);
+    run(10 * DELAY_MS);
+    assert_int_equal(core_of(first)->counters.hints_refused, 1);
+    assert_true(has(third, key_of(5)));
 }
 
 static void a_doubt_that_was_handed_over_survives_a_crash(void **state)
@@ -712,8 +838,14 @@ int main(void)
         TEST(a_wrong_clock_voids_the_saved_time, scrubbed),
         TEST(a_crash_is_a_doubt_but_keeps_the_time, scrubbed),
         TEST(a_crash_of_all_replicas_costs_a_comparison_of_their_last_writes, scrubbed),
-        TEST(a_crash_before_the_upgrade_is_finalized_doubts_everything, scrubbed),
+        TEST(a_crash_with_a_row_that_names_no_write_ring_doubts_everything, scrubbed),
         TEST(the_ring_keeps_the_newest_tokens, scrubbed),
+        TEST(messages_to_one_group_displace_no_other_write, scrubbed),
+        TEST(a_crash_while_the_ring_has_overflowed_doubts_everything, scrubbed),
+        TEST(a_coordinator_lost_after_too_many_writes_makes_a_replica_doubt_everything, scrubbed),
+        TEST(a_coordinator_that_outlives_too_many_writes_costs_no_comparison, scrubbed),
+        TEST(the_writes_of_a_new_process_do_not_settle_those_of_the_last, scrubbed),
+        TEST(a_rejected_hint_of_a_fanout_is_a_doubt_of_its_recipients, scrubbed),
         TEST(a_doubt_that_was_handed_over_survives_a_crash, scrubbed),
         TEST(a_crash_with_a_full_disk_doubts_everything, scrubbed),
         TEST(a_graceful_restart_keeps_the_last_writes_of_a_lost_coordinator, scrubbed),

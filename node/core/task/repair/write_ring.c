@@ -1,9 +1,8 @@
-#include "node/core/machine/write_ring.h"
+#include "node/core/task/repair/write_ring.h"
 
 #include <sys/param.h>
 
 #include "base/assert.h"
-#include "base/bytes.h"
 #include "base/cursor.h"
 #include "node/core/machine/doubts.h"
 #include "node/core/state.h"
@@ -12,6 +11,7 @@
 #define ROW_NAME "written"
 
 _Static_assert(WRITE_RING_TOKENS <= TOKEN_SPANS_MAX / 2, "a full set of doubts covers far more");
+_Static_assert(WRITE_RING_TOKENS == DOUBTS_RECENT_MAX, "the rows mirror the tokens in memory");
 _Static_assert(WRITE_RING_SLOTS <= UINT8_MAX + 1, "a slot is one byte of the key");
 
 static struct key_bytes slot_key(uint8_t slot)
@@ -22,34 +22,49 @@ static struct key_bytes slot_key(uint8_t slot)
     return key;
 }
 
-void write_ring_add(struct core *core, uint64_t token)
+static const struct recent_tokens *recent_of(const struct core *core)
 {
-    if (!core->repair.uses_scrub || core->cluster.topology->node_count == 1) {
-        return;
+    return &core->repair.doubts->recent[core->cluster.self];
+}
+
+bool write_ring_is_complete(const struct core *core)
+{
+    return !recent_tokens_have_overflowed(recent_of(core));
+}
+
+/* The tokens from `first` to before `end`. False: no memory. */
+static bool row_put(struct core *core, uint64_t first, uint64_t end)
+{
+    const size_t size = 1 + (end - first) * sizeof(uint64_t);
+    uint8_t *buffer = effects_allocate(&core->effects, size);
+    if (buffer == NULL) {
+        return false;
     }
-    struct write_ring *ring = core->repair.write_ring;
-    uint8_t *row = ring->rows[ring->count / WRITE_RING_ROW_TOKENS % WRITE_RING_SLOTS];
-    bytes_put_u64_be(row + 1 + ring->count % WRITE_RING_ROW_TOKENS * sizeof(token), token);
-    ring->count++;
+    struct writer row = writer_of(buffer, size);
+    writer_u8(&row, WRITE_RING_ROW_FORMAT);
+    for (uint64_t number = first; number < end; number++) {
+        writer_u64(&row, recent_tokens_get(recent_of(core), number));
+    }
+    const struct key_bytes key =
+        slot_key((uint8_t)(first / WRITE_RING_ROW_TOKENS % WRITE_RING_SLOTS));
+    return batch_write(core, EFFECT_PUT, key_slice(&key), writer_done(&row));
 }
 
 void write_ring_batch_close(struct core *core)
 {
-    struct write_ring *ring = core->repair.write_ring;
-    COLUMBA_ASSERT(ring->saved <= ring->count);
-    /* A large batch has overwritten its own oldest tokens. */
-    ring->saved = MAX(ring->saved, ring->count - MIN(ring->count, WRITE_RING_TOKENS));
-    while (ring->saved < ring->count) {
-        const uint64_t first = ring->saved - ring->saved % WRITE_RING_ROW_TOKENS;
-        const uint64_t tokens = MIN(ring->count - first, WRITE_RING_ROW_TOKENS);
-        const uint8_t slot = (uint8_t)(first / WRITE_RING_ROW_TOKENS % WRITE_RING_SLOTS);
-        const struct key_bytes key = slot_key(slot);
-        ring->rows[slot][0] = WRITE_RING_ROW_FORMAT;
-        const struct slice row = slice_of(ring->rows[slot], 1 + tokens * sizeof(uint64_t));
-        if (!batch_write(core, EFFECT_PUT, key_slice(&key), row)) {
+    struct repair *repair = &core->repair;
+    const uint64_t count = recent_of(core)->count;
+    COLUMBA_ASSERT(repair->ring_saved <= count);
+    /* A large batch has overwritten its own oldest rows, which is an overflow. */
+    const uint64_t rows_end = roundup(count, WRITE_RING_ROW_TOKENS);
+    repair->ring_saved = MAX(repair->ring_saved, rows_end - MIN(rows_end, WRITE_RING_TOKENS));
+    while (repair->ring_saved < count) {
+        const uint64_t first = repair->ring_saved - repair->ring_saved % WRITE_RING_ROW_TOKENS;
+        const uint64_t end = MIN(count, first + WRITE_RING_ROW_TOKENS);
+        if (!row_put(core, first, end)) {
             return; /* the next batch takes the rest */
         }
-        ring->saved = first + tokens;
+        repair->ring_saved = end;
     }
 }
 
@@ -77,7 +92,7 @@ static bool row_doubt(void *context, struct slice key, struct slice row)
 
 enum columba_error write_ring_doubt(struct core *core, struct engine *engine)
 {
-    COLUMBA_ASSERT(core->repair.write_ring->count == 0);
+    COLUMBA_ASSERT(recent_of(core)->count == 0);
     const struct key_bytes begin = slot_key(0);
     struct key_bytes end = slot_key(UINT8_MAX);
     end.bytes[end.size] = 0;
