@@ -3,7 +3,7 @@ columba_library(columba_core
     FOLDERS . machine replica replica/log replica/page replica/session
         coordinator coordinator/channel coordinator/members coordinator/messages coordinator/read
         coordinator/crowd coordinator/records coordinator/rows coordinator/sync
-        task task/cleanup task/delivery task/repair task/repair/before_22 task/streaming
+        task task/cleanup task/delivery task/repair task/streaming
         request request/change request/tables
     LIBS columba_base columba_proto columba_ring columba_store PkgConfig::XXHASH)
 
@@ -43,7 +43,6 @@ columba_unit_test(quota LIBS columba_core)
 columba_unit_test(reading LIBS columba_core)
 columba_unit_test(message_row LIBS columba_core)
 columba_unit_test(recent LIBS columba_core)
-columba_unit_test(reconcile LIBS columba_core)
 columba_unit_test(compare LIBS columba_core
     SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/support/ring_cluster.c)
 columba_race_test(registers ${CMAKE_SOURCE_DIR}/tests/sim/model/register_history.c)
@@ -52,8 +51,6 @@ columba_unit_test(relay LIBS columba_core
     SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/support/ring_cluster.c)
 columba_race_test(repair)
 columba_race_test(scrub)
-columba_unit_test(repair_map LIBS columba_core
-    SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/support/ring_cluster.c)
 columba_unit_test(settle LIBS columba_core)
 columba_race_test(streaming)
 columba_race_test(clean)
@@ -117,5 +114,4 @@ columba_unit_test(version_cache LIBS columba_core)
 columba_unit_test(waiters LIBS columba_core)
 
 columba_fuzz_target(core LIBS columba_core columba_sim_parts)
-columba_fuzz_target(reconcile LIBS columba_core)
 columba_unit_test(erasure LIBS columba_core)

@@ -207,7 +207,7 @@ static void time_run(struct core *core)
     disconnect_tick(core);
     trim_tick(core);
     hint_replay_tick(core);
-    repair_tick(core);
+    repair_order_tick(core);
     scrub_tick(core);
     streaming_tick(core);
     rebuild_look(core);
@@ -365,7 +365,6 @@ uint64_t core_next_deadline_ms(const struct core *core)
     due_ms = earlier(due_ms, erase_next_due_ms(core));
     due_ms = earlier(due_ms, hint_replay_next_due_ms(core));
     due_ms = core->logs_take.is_begun ? earlier(due_ms, logs_take_next_due_ms(core)) : due_ms;
-    due_ms = earlier(due_ms, repair_next_due_ms(core));
     due_ms = earlier(due_ms, scrub_next_due_ms(core));
     due_ms = earlier(due_ms, streaming_next_due_ms(core));
     return earlier(due_ms, read_next_due_ms(core));

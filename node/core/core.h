@@ -129,8 +129,8 @@ struct core_config {
     bool notes_acts;    /* EFFECT_NOTE is */
     uint8_t checks;     /* EFFECT_CHECK is, for each enum check_kind whose bit is set */
     uint64_t seed;      /* for jitter */
-    /* Where the first rounds of repair and trimming begin. They take days on a large store, so with
-     * a fixed place, restarts would keep them from ever reaching the end of the ring. */
+    /* Where the first round of trimming begins. It takes days on a large store, so with a fixed
+     * place, restarts would keep it from ever reaching the end of the ring. */
     uint64_t rounds_first_token;
     /* A confirmation spares only that device its push, not the user's other devices. */
     bool pushes_each_device;

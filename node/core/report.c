@@ -7,10 +7,8 @@
 uint64_t core_in_flight(const struct core *core)
 {
     /* Hints are there for the next process, too, and what differs between replicas. */
-    const struct repair *repair = &core->repair;
-    uint32_t repairing = repair->mending + (repair->state == COMPARISON_ASKING ? 1 : 0);
-    uint32_t replaying =
-        core->hints.replays + core->hints.sent + repairing + core->fingerprints.is_scanning;
+    uint32_t replaying = core->hints.replays + core->hints.sent + core->repair.mending +
+                         core->fingerprints.is_scanning;
     COLUMBA_ASSERT(core->ops.running >= replaying); /* each is an operation */
     return (uint64_t)core->ops.running - replaying + core->batch.waiters.count +
            (core_has_writes(core) ? 1 : 0);
@@ -30,8 +28,6 @@ void core_counters_get(const struct core *core, struct core_counters *out_counte
     out_counters->hint_bytes = core->hints.bytes;
     out_counters->operations = core->ops.running;
     out_counters->sessions = core->sessions.count;
-    out_counters->comparisons_held_up = repair_held_up(core);
-    out_counters->comparisons_left = repair_left(core);
     out_counters->background_yield_percent = 100 - background_rate(core, BACKGROUND_REPAIR, 100);
     scrub_gauges_add(core, out_counters);
     out_counters->operation_bytes = core->ops.arenas.held_bytes;
@@ -40,8 +36,7 @@ void core_counters_get(const struct core *core, struct core_counters *out_counte
 
 uint64_t core_repaired_through_ms(const struct core *core, uint64_t first, uint64_t last)
 {
-    return core->repair.uses_scrub ? scrub_through_ms(core, first, last)
-                                   : repair_through_ms(core, first, last);
+    return scrub_through_ms(core, first, last);
 }
 
 bool core_is_rebuilding(const struct core *core)

@@ -40,7 +40,7 @@ static bool core_parts_init(struct core *core, const struct topology *topology)
     /* These look into the view of the cluster, and can be cleared as they are. */
     failed = failed != 0 ? failed
                          : hints_init(&core->hints, memory, &core->cluster, config->start_count);
-    failed = failed != 0 ? failed : repair_init(&core->repair, memory, &core->cluster);
+    failed = failed != 0 ? failed : repair_init(core);
     tasks_init(&core->tasks, config->start_count);
     failed |= quota_init(&core->quota, memory, &config->quotas);
     return failed == 0;

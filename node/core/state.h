@@ -18,7 +18,6 @@
 #include "node/core/machine/background.h"
 #include "node/core/machine/batch.h"
 #include "node/core/machine/change_capture.h"
-#include "node/core/machine/changes.h"
 #include "node/core/machine/clock.h"
 #include "node/core/machine/cluster.h"
 #include "node/core/machine/effects.h"
@@ -47,7 +46,6 @@
 #include "node/core/task/cleanup/garbage.h"
 #include "node/core/task/streaming/ingest.h"
 #include "node/core/task/streaming/logs_take.h"
-#include "node/core/task/streaming/pairwise.h"
 #include "node/core/task/streaming/rebuild.h"
 #include "node/core/task/repair/repair.h"
 #include "node/core/task/streaming/streaming.h"
@@ -111,7 +109,6 @@ struct core {
     struct inbox_indexes *inbox_indexes;
     struct thread_index thread_index;
     struct written_rows written_rows;
-    struct changes changes; /* since they were taken last */
     struct sessions sessions;
     struct interest interest;
     struct activity activity;

@@ -317,7 +317,6 @@ static enum columba_error repair_open(struct node *node, bool accepts_loss, char
     const struct scrub_start start = {.may_be_old_copy = accepts_loss,
                                       .syncs_periodically =
                                           node->config->commit_sync != COMMIT_SYNC_BATCH};
-    scrub_format_set(node->core, node->directory.formats.active);
     const enum columba_error error = scrub_load(node->core, node->engine, start);
     if (error != COLUMBA_OK) {
         snprintf(out_text, CONFIG_PROBLEM_BYTES,

@@ -1,4 +1,4 @@
-/* Seeds of fuzz_core and fuzz_reconcile, where it stands what the bytes say. */
+/* Seeds of fuzz_core, where it stands what the bytes say. */
 #include "base/assert.h"
 #include "node/store/row/key.h"
 #include "node/store/row/schema.h"
@@ -161,23 +161,6 @@ static void seeds_of_tasks(void)
     }
 }
 
-/* The truth, and the truth but for a byte here or there in each answer. */
-static void seeds_of_comparisons(void)
-{
-    static const uint8_t truth[16];
-    seed("reconcile", slice_of(truth, sizeof truth));
-    for (uint8_t place = 0; place < 64; place += 9) {
-        uint8_t bytes[256];
-        struct writer writer = writer_of(bytes, sizeof bytes);
-        for (unsigned answer = 0; answer < sizeof bytes / 4; answer++) {
-            writer_u8(&writer, 2); /* one byte is changed */
-            writer_u16(&writer, place);
-            writer_u8(&writer, 1);
-        }
-        seed("reconcile", writer_done(&writer));
-    }
-}
-
 void seeds_of_the_core(void)
 {
     seeds_of_conversations();
@@ -185,5 +168,4 @@ void seeds_of_the_core(void)
     seeds_of_row_changes();
     seeds_of_read_batches();
     seeds_of_tasks();
-    seeds_of_comparisons();
 }

@@ -466,12 +466,6 @@ static void play_compares(struct scene *scene)
     scene->limits.compares = true;
 }
 
-static void play_scrubs(struct scene *scene)
-{
-    play_compares(scene);
-    scene->limits.scrubs = true;
-}
-
 static void play_repair(struct scene *scene)
 {
     stage_repair(stage_of(scene), node_at(scene, 1));
@@ -625,7 +619,6 @@ static const struct {
     {"limit", play_limit},
     {"pushes", play_pushes},
     {"compares", play_compares},
-    {"scrubs", play_scrubs},
     {"hurries", play_hurries},
     {"fingerprints", play_fingerprints},
     {"history-cache", play_history_cache},

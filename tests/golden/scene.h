@@ -18,7 +18,6 @@
  *                                    reported
  *     pushes                         likewise: devices are woken
  *     compares                       likewise: replicas are compared in the background
- *     scrubs                         … by the scrub of cluster format 22
  *     hurries                        likewise: the loss of a node brings take-overs forward
  *     hint-window MS                 likewise: what a node misses is kept for it no longer
  *     fingerprints                   likewise: they are used from the first read

@@ -7,7 +7,6 @@
 #include "base/list.h"
 #include "node/core/core.h"
 #include "node/core/machine/tasks.h"
-#include "node/core/task/repair/scrub.h"
 #include "node/core/task/repair/scrub_row.h"
 #include "node/store/engine/engine.h"
 #include "node/store/engine/id_bound.h"
@@ -310,8 +309,7 @@ static void core_begin(struct stage *stage, uint16_t node)
     COLUMBA_ASSERT(player->core != NULL);
     error = tasks_load(core_tasks(player->core), player->engine, 0);
     COLUMBA_ASSERT(error == COLUMBA_OK);
-    if (stage->limits.scrubs) {
-        scrub_format_set(player->core, SCRUB_SINCE);
+    if (stage->limits.compares) {
         error = scrub_load(player->core, player->engine, (struct scrub_start){0});
         COLUMBA_ASSERT(error == COLUMBA_OK);
     }

@@ -32,7 +32,6 @@ struct stage_limits {
     uint64_t hint_window_ms; /* core_config; 0: the core's own, as the next one */
     uint64_t hint_bytes_max;
     bool compares; /* replicas are compared in the background */
-    bool scrubs;   /* … by the scrub of cluster format 22 */
     bool hurries;  /* the loss of a node brings take-overs forward; else a scene has time before */
     void (*configure)(struct core_config *config); /* has the last word; may be NULL, as the next */
     /* Sees each effect before it is carried out, and may change it. False: it is lost. */

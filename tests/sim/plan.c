@@ -20,7 +20,7 @@
 #define REPAIR_PAUSE_MS 2000u
 #define SCRUB_INTERVAL_MS 10000u
 /* Lower seeds are named by tests and known bugs, and must stay the runs that they are. */
-#define SCRUB_FIRST_SEED 100000000u
+#define INGEST_FIRST_SEED 100000000u
 #define DOUBLES_MAX_PERMILLE 30u
 #define READS_FAIL_MAX_PERMILLE 60u
 #define GARBAGE_ROUND_MS 10000u
@@ -307,20 +307,11 @@ static void plan_outages(struct world *world)
     }
 }
 
-/* A finalized cluster scrubs. One that is not finalized compares pair by pair. */
-static void plan_scrub(struct world *world)
-{
-    const uint64_t seed = world->options.seed;
-    if (world->plan.has_repair && seed >= SCRUB_FIRST_SEED && seed / 8 % 4 != 0) {
-        world->options.extras |= UINT64_C(1) << EXTRA_SCRUB;
-    }
-}
-
 /* From a table for each chunk to one for everything. */
 static void plan_ingest(struct world *world)
 {
     const uint64_t seed = world->options.seed;
-    if (world_has(world, EXTRA_INGEST) || (seed >= SCRUB_FIRST_SEED && seed % 7 != 0)) {
+    if (world_has(world, EXTRA_INGEST) || (seed >= INGEST_FIRST_SEED && seed % 7 != 0)) {
         world->plan.core.ingest_table_bytes = UINT64_C(1) << (4 * (seed / 2 % 6));
     }
 }
@@ -398,7 +389,6 @@ void world_plan_draw(struct world *world)
         plan->core.log_retention_ms = SHORT_LOGS_MS;
     }
     plan->core.change_retention_ms = world_has(world, EXTRA_STREAM) ? UINT32_MAX : 0;
-    plan_scrub(world);
     plan_ingest(world);
     plan_short_hints(world);
     plan_pests(world);

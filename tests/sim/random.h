@@ -24,7 +24,6 @@ enum random_stream {
     STREAM_RINGS = 11,
     STREAM_PESTS = 12,
     STREAM_ORDERS = 13,
-    STREAM_UPGRADES = 14,
     STREAM_FOLLOWER = 30,
     STREAM_ERASER = 31,
     STREAM_CIRCLE = 20,

@@ -3,7 +3,6 @@
 #include "tests/sim/workload/actor.h"
 #include "tests/sim/workload/circle.h"
 #include "tests/sim/workload/club.h"
-#include "tests/sim/faults/upgrades.h"
 #include "tests/sim/host/host.h"
 #include "tests/sim/workload/importer.h"
 #include "tests/sim/workload/pests.h"
@@ -52,9 +51,8 @@ bool rest_is_reached(const struct world *world, enum rest rest)
             return false;
         }
     }
-    return rings_are_at_rest(world) && upgrades_are_done(world) &&
-           importer_is_done(world->importer) && pushes_is_done(world->pushes) &&
-           club_is_quiet(world->club) && players_are_done(world);
+    return rings_are_at_rest(world) && importer_is_done(world->importer) &&
+           pushes_is_done(world->pushes) && club_is_quiet(world->club) && players_are_done(world);
 }
 
 static void report_host(struct world *world, const struct host *host)
@@ -89,9 +87,6 @@ void rest_report(struct world *world)
     }
     if (!rings_are_at_rest(world)) {
         rings_report(world);
-    }
-    if (!upgrades_are_done(world)) {
-        findings_add(&world->findings, "the upgrade does not end");
     }
     if (!importer_is_done(world->importer)) {
         findings_add(&world->findings, "the import does not end");

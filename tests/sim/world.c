@@ -31,7 +31,6 @@
 #include "tests/sim/replicas.h"
 #include "tests/sim/rest.h"
 #include "tests/sim/faults/rings.h"
-#include "tests/sim/faults/upgrades.h"
 #include "tests/sim/faults/uploaders.h"
 #include "tests/sim/faults/turncoat.h"
 #include "tests/sim/faults/sets.h"
@@ -207,7 +206,6 @@ static void world_create(struct world *world, const struct world_options *option
     make_seal_key(world);
     make_topology(world);
     world->rings = rings_create(world);
-    world->upgrades = upgrades_create(world);
     world->model = model_create(&world->findings, world->plan.user_count + world->plan.crowd_count,
                                 world->plan.conversation_count);
     world->model->group_max = world->plan.core.fanout_members_max;
@@ -288,7 +286,6 @@ static void world_destroy(struct world *world)
     nemesis_destroy(world->nemesis);
     model_destroy(world->model);
     rings_destroy(world->rings);
-    upgrades_destroy(world->upgrades);
     topology_destroy(world->topology);
     seal_key_clear(&world->seal_key);
     network_destroy(world->network);
@@ -661,15 +658,10 @@ static const char *reactions_await(struct world *world)
     return reactions_rows_problem(world->reactions);
 }
 
-/* Purging waits for a round of repair. After a clock was doubted, the repair of old formats has
- * none for a quiet range until its weekly one, which cannot be hurried as the scrub can. */
+/* Purging waits for a scrub. */
 static void run_reactions(struct world *world)
 {
     const char *problem = world->reactions != NULL ? reactions_await(world) : NULL;
-    if (problem != NULL && world->scrubs == NULL) {
-        orders_repair_all(world);
-        problem = reactions_await(world);
-    }
     if (problem != NULL) {
         findings_add(&world->findings, "%s", problem);
     }
@@ -706,25 +698,19 @@ static void run_repair(struct world *world)
         findings_add(&world->findings, "the replicas go on comparing");
     }
     /* Hints and doubts alone must have spread the messages. The scrub must then do the rest. */
-    if (world->scrubs != NULL) {
-        replicas_compare_messages(world);
-        isolation_run(world, run_until);
-        settle(world);
-        scrubs_hurry(world);
-    }
+    replicas_compare_messages(world);
+    isolation_run(world, run_until);
+    settle(world);
+    scrubs_hurry(world);
     run_reactions(world);
-    if (world->scrubs != NULL) {
-        run_scrub(world);
-    }
+    run_scrub(world);
     /* Garbage does not leave all replicas in the same instant. */
     while (world_now_us(world) - world->collected_us < COLLECTION_US &&
            world_now_us(world) < end_us) {
         run_until(world, world->collected_us + COLLECTION_US);
     }
     replicas_compare_all(world);
-    if (world->scrubs != NULL) {
-        scrubs_purging_set(world, true);
-    }
+    scrubs_purging_set(world, true);
 }
 
 static uint64_t pushes_dropped(const struct world *world)

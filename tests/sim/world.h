@@ -51,7 +51,6 @@ struct club;
 struct receipts;
 struct audit;
 struct rings;
-struct upgrades;
 
 /* What a run can do beside the ordinary. X(NAME, name on the command line, by default, help). */
 #define WORLD_EXTRAS(X)                                                                            \
@@ -84,15 +83,13 @@ struct upgrades;
     X(SHORT_LOGS, "short-logs", false, "devices stay offline beyond the log retention")            \
     X(IMPOSTORS, "impostors", false, "duplicated responses, and responses from the wrong node")    \
     X(CENTRES, "centres", false, "two data centres, far from each other")                          \
-    X(UPGRADE, "upgrade", false, "hosts run two releases, then finalize")                          \
     X(STREAM, "stream", false, "a consumer follows the change stream")                             \
     X(ERASE, "erase", false, "a user or a conversation is erased")                                 \
     X(LATE, "late", false, "attempts at a late send race")                                         \
     X(REACTIONS, "reactions", false, "reactions outgrow their message's row")                      \
     X(COMMUNITY, "community", false, "profiles, threads, bans and suspension")                     \
     X(FILES, "files", false, "files are sent, forwarded and swept")                                \
-    X(SCRUB, "scrub", false,                                                                       \
-      "repair by doubts and a saved scrub; most seeds from 100,000,000 have it anyway")            \
+    X(SCRUB, "scrub", false, "repair runs in every seed")                                          \
     X(STUTTER, "stutter", false, "a host runs for 100 ms of every 400, and clients hedge")         \
     X(BOOTSTRAP, "bootstrap", false, "empty hosts decide alone; with ring, a name is reused")      \
     X(SEVERAL, "several", false, "with ring: several at once in each seed")                        \
@@ -214,7 +211,7 @@ struct world {
     struct follower *follower; /* NULL: the change stream is off */
     struct reactions *reactions;
     struct community *community; /* NULL: none */
-    struct scrubs *scrubs;       /* NULL: hosts repair as before cluster format 22 */
+    struct scrubs *scrubs;       /* NULL: repair is disabled */
     struct late_sender *late;    /* NULL: no send is moved */
     struct eraser *eraser;       /* NULL: nothing is erased */
     struct uploaders *uploaders; /* NULL: there are no files */
@@ -232,7 +229,6 @@ struct world {
     struct table_players *tables; /* NULL: not in this seed */
     struct model *model;
     struct nemesis *nemesis;
-    struct upgrades *upgrades; /* NULL: all hosts run one release */
     struct rings *rings;       /* NULL: the ring stays as it is */
     struct audit *sweep;       /* what is read before a lost host is replaced; NULL: none was */
     uint64_t log_lost_us;      /* a host lost commits in bad weather; 0: none did */

@@ -39,7 +39,6 @@ static bool batch_add(struct core *core, enum effect_type type, struct slice key
     bool written = effects_write(&core->effects, type, key, value);
     core->batch.has_writes = core->batch.has_writes || written;
     if (written && (type == EFFECT_MERGE || type == EFFECT_DROP)) {
-        changes_note(&core->changes, key.data);
         last_writes_note(&core->last_writes, key.data, core->batch.open);
     }
     return written;

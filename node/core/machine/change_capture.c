@@ -23,9 +23,7 @@ bool change_capture_add(struct core *core, struct slice row_key, bool is_import)
         return false;
     }
     struct writer entry = writer_of(buffer, size);
-    /* An older release would take the mark for a time in the future, and never trim the entry. */
-    const bool is_marked = is_import && core->format >= RECORD_PARTS_SINCE;
-    writer_u64(&entry, core->unix_ms | (is_marked ? CHANGE_IS_IMPORT : 0));
+    writer_u64(&entry, core->unix_ms | (is_import ? CHANGE_IS_IMPORT : 0));
     writer_bytes(&entry, row_key);
     const struct key_bytes key = local_sequence_key(LOCAL_CHANGES, core->capture.next++);
     core->batch.has_writes = true;

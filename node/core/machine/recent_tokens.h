@@ -9,6 +9,8 @@
 #ifndef COLUMBA_NODE_CORE_MACHINE_RECENT_TOKENS_H
 #define COLUMBA_NODE_CORE_MACHINE_RECENT_TOKENS_H
 
+#include <stdint.h>
+
 #include "base/memory.h"
 
 struct recent_tokens {

@@ -22,7 +22,6 @@ void peer_changed(struct core *core, const struct event *event)
     if (!was_up && core->cluster.peers[node].state == PEER_UP) {
         activity_hear(core, node);
         hint_replay_reached(core, node);
-        repair_reached(core, node);
     } else if (was_up && core->cluster.peers[node].state != PEER_UP) {
         outbox_hurry(core);
     }

@@ -2,6 +2,7 @@
 #include "base/assert.h"
 #include "node/core/core.h"
 #include "node/core/state.h"
+#include "node/core/task/repair/catch_up.h"
 #include "ring/node_set.h"
 
 void core_settle(struct core *core)
@@ -13,7 +14,7 @@ void core_settle(struct core *core)
         clean_begin(core);
     }
     if (core->is_rebuilding) {
-        repair_anew(core);
+        catch_up_restart(core);
         streaming_doubt(core);
         logs_take_begin(core);
     }

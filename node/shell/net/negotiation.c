@@ -1,6 +1,5 @@
 #include "node/shell/net/negotiation.h"
 
-#include "node/core/task/repair/scrub.h"
 #include "node/core/task/thread_backfill.h"
 #include "node/shell/node.h"
 
@@ -94,7 +93,6 @@ bool negotiation_formats_set(struct node *node, struct formats formats)
         return false;
     }
     core_format_set(node->core, formats.active);
-    scrub_format_set(node->core, formats.active);
     change_log(node, &before);
     gossiper_formats_set(node);
     if (formats.active > before.active) {

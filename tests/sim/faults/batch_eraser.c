@@ -261,11 +261,7 @@ static bool shell_play(struct batch_eraser *eraser, struct host *host)
 
 static bool host_takes_part(const struct host *host)
 {
-    if (host->state != HOST_UP || host->core == NULL) {
-        return false;
-    }
-    return !world_has(host->world, EXTRA_UPGRADE) ||
-           host->disk->formats.active >= ERASURE_QUEUE_SINCE;
+    return host->state == HOST_UP && host->core != NULL;
 }
 
 static void client_play(struct batch_eraser *eraser, struct host *host)

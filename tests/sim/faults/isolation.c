@@ -165,8 +165,7 @@ static bool is_ready(const struct world *world)
 {
     for (uint16_t i = 0; i < world->plan.node_count; i++) {
         const struct host *host = world->hosts[i];
-        if (!world_is_lost(world, i) &&
-            (host->state != HOST_UP || !host->core->repair.uses_scrub)) {
+        if (!world_is_lost(world, i) && host->state != HOST_UP) {
             return false;
         }
     }

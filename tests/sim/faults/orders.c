@@ -65,12 +65,3 @@ void orders_start(struct world *world, uint64_t for_us)
                        world_now_us(world) + for_us);
     }
 }
-
-void orders_repair_all(struct world *world)
-{
-    for (uint16_t i = 0; i < world->plan.node_count; i++) {
-        if (world->hosts[i]->state == HOST_UP) {
-            order_step(world->hosts[i], &(struct event){.type = EVENT_REPAIR});
-        }
-    }
-}

@@ -11,7 +11,5 @@
 struct world;
 
 void orders_start(struct world *world, uint64_t for_us);
-/* Every host compares all its rows. */
-void orders_repair_all(struct world *world);
 
 #endif

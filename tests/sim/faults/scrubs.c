@@ -160,7 +160,6 @@ static void poll_due(void *context, uint64_t unused)
         if (world->hosts[i]->core == NULL) {
             continue;
         }
-        scrub_format_set(world->hosts[i]->core, world->hosts[i]->disk->formats.active);
         if (world->options.seed / 2 % 2 == 1) {
             passes_prolong(scrubs, world->hosts[i]);
         }
@@ -178,7 +177,7 @@ static void poll_due(void *context, uint64_t unused)
 
 struct scrubs *scrubs_create(struct world *world)
 {
-    if (!world_has(world, EXTRA_SCRUB)) {
+    if (!world->plan.has_repair) {
         return NULL;
     }
     struct scrubs *scrubs = calloc(1, sizeof *scrubs);
@@ -203,9 +202,7 @@ static void progress_trace(const struct host *host)
 
 void scrubs_host_load(struct host *host)
 {
-    if (world_has(host->world, EXTRA_SCRUB)) {
-        const bool upgrades = world_has(host->world, EXTRA_UPGRADE);
-        scrub_format_set(host->core, upgrades ? host->disk->formats.active : SCRUB_SINCE);
+    if (host->world->plan.has_repair) {
         const enum columba_error error =
             scrub_load(host->core, host->engine, (struct scrub_start){0});
         COLUMBA_ASSERT(error == COLUMBA_OK);
@@ -251,8 +248,7 @@ bool scrubs_are_finished(const struct world *world)
 {
     for (uint32_t i = 0; i < world->plan.node_count; i++) {
         const struct core *core = world->hosts[i]->core;
-        if (world_is_lost(world, (uint16_t)i) || !core->repair.uses_scrub ||
-            core->repair.scrub->range_count == 0) {
+        if (world_is_lost(world, (uint16_t)i) || core->repair.scrub->range_count == 0) {
             continue;
         }
         if (core_repaired_through_ms(core, 0, UINT64_MAX) <

@@ -1,5 +1,5 @@
 /*
- * The extra `scrub`: hosts repair as they do from cluster format 22 on, and save their progress.
+ * The scrub, in every seed that repairs. The extra `scrub` makes each seed do so.
  *
  * During the faults, rows are planted on single replicas, where only a comparison can find them.
  * Whenever a host claims that a range is repaired through a later time, every replica must have the
@@ -13,7 +13,7 @@
 
 struct host;
 
-/* NULL without the extra. The caller frees it. */
+/* NULL without repair. The caller frees it. */
 struct scrubs *scrubs_create(struct world *world);
 /* Before a new core's first step. */
 void scrubs_host_load(struct host *host);

@@ -31,7 +31,6 @@
 #include "tests/sim/faults/impostor.h"
 #include "tests/sim/random.h"
 #include "tests/sim/faults/rings.h"
-#include "tests/sim/faults/upgrades.h"
 #include "tests/sim/world.h"
 
 #define HOST_LINKS_MAX (4u * HOSTS_MAX + 256u)
@@ -74,9 +73,8 @@ struct input {
 struct host_link {
     uint64_t connection;
     uint32_t endpoint;
-    uint16_t node;         /* the peer; NODE_NONE for a client */
-    uint16_t keyspace;     /* a client's */
-    uint32_t protocol_max; /* the newest that the peer knows */
+    uint16_t node;     /* the peer; NODE_NONE for a client */
+    uint16_t keyspace; /* a client's */
     bool is_outgoing;
     bool is_ready; /* the handshake is done */
     struct intake_asker asker;
@@ -112,8 +110,7 @@ struct host_disk {
     struct engine_batch **log; /* the commits since its tables were written, while it is doomed */
     uint32_t log_count;
     uint64_t start_count;
-    struct formats formats; /* zero before its first start */
-    uint64_t ring;          /* version that the next process works by */
+    uint64_t ring; /* version that the next process works by */
     uint64_t refuses;
     uint64_t settled;
     struct id known[HOSTS_MAX]; /* which directory every other host had; zero: never met */
@@ -313,8 +310,6 @@ void host_links_attach(struct host *host);
 void host_links_start(struct host *host);
 /* Gives the core the requests that have waited in the fair queue. */
 void host_links_resume(struct host *host);
-/* Closes those to hosts that do not know the active format. */
-void host_links_review(struct host *host);
 struct host_link *host_link_find(struct host *host, uint64_t connection);
 struct host_link *host_link_to_peer(struct host *host, uint16_t node);
 /* Whether a peer asks on this connection. */

@@ -117,7 +117,6 @@ void host_start(struct host *host)
     host_effects_drain(host);
     host_disk_look(host);
     host_gossip_start(host);
-    upgrades_started(host);
     host_links_start(host);
     host_turn_soon(host);
 }

@@ -174,8 +174,8 @@ static void hello_send(struct host *host, const struct host_link *link)
 {
     const struct topology *topology = host->world->topology;
     struct message hello = {.type = MESSAGE_HELLO};
-    hello.hello.protocol_min = upgrade_node_protocols(&host->disk->formats).min;
-    hello.hello.protocol_max = upgrade_node_protocols(&host->disk->formats).max;
+    hello.hello.protocol_min = PROTOCOL_VERSION_MAX;
+    hello.hello.protocol_max = PROTOCOL_VERSION_MAX;
     hello.hello.role = ROLE_NODE;
     hello.hello.cluster_name = topology->cluster_name;
     hello.hello.host_id = topology->nodes[host->index].host_id;
@@ -209,8 +209,7 @@ static const struct topology *topology_of(const struct host *host)
     return rings_of(host) == NULL ? host->world->topology : rings_of(host);
 }
 
-static void welcome_send(struct host *host, const struct host_link *link, uint64_t request_id,
-                         uint32_t protocol)
+static void welcome_send(struct host *host, const struct host_link *link, uint64_t request_id)
 {
     const struct topology *topology = topology_of(host);
     const struct topology_keyspace *keyspace =
@@ -226,9 +225,8 @@ static void welcome_send(struct host *host, const struct host_link *link, uint64
     }
     struct message welcome = {.type = MESSAGE_WELCOME};
     welcome.welcome = (struct message_welcome){
-        .protocol = protocol,
-        .protocol_max =
-            link->node == NODE_NONE ? 0 : upgrade_node_protocols(&host->disk->formats).max,
+        .protocol = PROTOCOL_VERSION_MAX,
+        .protocol_max = link->node == NODE_NONE ? 0 : PROTOCOL_VERSION_MAX,
         .host_id = host->world->topology->nodes[host->index].host_id,
         .cluster_name = topology->cluster_name,
         .software = slice_of_text("columba-sim"),
@@ -270,39 +268,6 @@ static void link_refuse(struct host *host, struct host_link *link)
 {
     network_close(host->world->network, link->connection, host->index);
     link_remove(host, link);
-}
-
-void host_links_review(struct host *host)
-{
-    for (uint32_t i = host->link_count; i-- > 0;) {
-        struct host_link *link = &host->links[i];
-        if (link->is_ready && link->node != NODE_NONE &&
-            !upgrade_admits(&host->disk->formats, link->protocol_max)) {
-            link_refuse(host, link);
-        }
-    }
-}
-
-/* The link, which may have moved; NULL: it was refused. */
-static struct host_link *link_negotiate(struct host *host, struct host_link *link,
-                                        uint32_t protocol, uint32_t peer_protocol_max)
-{
-    const uint64_t connection = link->connection;
-    link->protocol_max = peer_protocol_max;
-    if (!upgrades_connected(host, protocol, peer_protocol_max)) {
-        link_refuse(host, link);
-        return NULL;
-    }
-    return host_link_find(host, connection);
-}
-
-static uint32_t protocol_choose(const struct host *host, const struct message_hello *hello)
-{
-    const struct formats *own = &host->disk->formats;
-    const struct protocol_range spoken =
-        hello->role == ROLE_NODE ? upgrade_node_protocols(own) : upgrade_client_protocols(own);
-    return upgrade_protocol_choose(
-        own, spoken, (struct protocol_range){hello->protocol_min, hello->protocol_max});
 }
 
 /* What a shell does that is at its limits. A `done` wants no answer, so it is lost. */
@@ -384,10 +349,6 @@ static void take_welcome(struct host *host, struct host_link *link, const struct
 {
     const struct data_identity told = {.id = message->welcome.directory_id,
                                        .accepts_loss = message->welcome.accepts_loss};
-    link = link_negotiate(host, link, message->welcome.protocol, message->welcome.protocol_max);
-    if (link == NULL) {
-        return;
-    }
     if (!rings_welcomed(host, link->node, message->welcome.topology_version) ||
         !is_taken(host_directory_meet(host, link->node, &told))) {
         link_refuse(host, link);
@@ -405,18 +366,13 @@ static void take_first_incoming(struct host *host, struct host_link *link,
         link_refuse(host, link);
         return;
     }
-    const uint32_t protocol = protocol_choose(host, &message->hello);
     if (message->hello.role == ROLE_NODE) {
         const struct data_identity told = {.id = message->hello.directory_id,
                                            .accepts_loss = message->hello.accepts_loss};
         link->node = topology_node_by_host(host->world->topology, &message->hello.host_id);
         COLUMBA_ASSERT(link->node == link->endpoint);
-        link = link_negotiate(host, link, protocol, message->hello.protocol_max);
-        if (link == NULL) {
-            return;
-        }
         if (!rings_greeted(host, link->node, message->hello.topology_version)) {
-            welcome_send(host, link, frame->request_id, protocol); /* so it hears of the ring */
+            welcome_send(host, link, frame->request_id); /* so it hears of the ring */
             link_refuse(host, link);
             return;
         }
@@ -431,7 +387,7 @@ static void take_first_incoming(struct host *host, struct host_link *link,
         link->keyspace =
             topology_keyspace_by_name(topology_of(host), message->hello.keyspace)->number;
     }
-    welcome_send(host, link, frame->request_id, protocol);
+    welcome_send(host, link, frame->request_id);
 }
 
 static void take_message(struct host *host, struct host_link *link, const struct frame *frame,

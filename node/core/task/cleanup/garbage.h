@@ -1,7 +1,7 @@
 /*
  * Garbage: of a message whose time is over a few bytes are left, so that a copy that comes late is
  * over as it comes and no other body takes its id (node/store/row/message_end.h). They go for good
- * when every replica has had them: when the range is repaired through a later time (repair_map.h).
+ * when every replica has had them: when the range is repaired through a later time (scrub_state.h).
  * So do the records of changes, when everybody was told of them long ago, and rows of an
  * application's that were removed or have expired as long ago. A row that lives on loses such
  * columns.

@@ -4,8 +4,6 @@
 
 #include "node/core/machine/doubts.h"
 #include "node/core/state.h"
-#include "node/core/task/repair/before_22/rounds.h"
-#include "node/core/task/repair/reconcile.h"
 #include "node/core/task/repair/scrub_report.h"
 #include "node/core/task/repair/scrub_state.h"
 
@@ -14,36 +12,32 @@
 /* Of a node that is else not to compare anything. */
 #define GAIN_BYTES_PER_S (16u * MIB)
 
-int repair_init(struct repair *repair, struct memory *memory, const struct cluster *cluster)
+int repair_init(struct core *core)
 {
-    *repair = (struct repair){.due_ms = UINT64_MAX, .stretch.last = UINT64_MAX /* behind it */};
-    repair->reconcile = memory_allocate(memory, sizeof(*repair->reconcile));
-    repair->scrub = scrub_create(memory, cluster);
-    repair->doubts = doubts_create(memory, cluster->peer_count, cluster->self);
-    if (repair->reconcile == NULL || repair->scrub == NULL || repair->doubts == NULL) {
+    const struct cluster *cluster = &core->cluster;
+    struct repair *repair = &core->repair;
+    *repair =
+        (struct repair){.from_ms = core->is_rebuilding ? UINT64_MAX : 0, /* until rebuild_look */
+                        .scrub = scrub_create(core->memory, cluster),
+                        .doubts = doubts_create(core->memory, cluster->peer_count, cluster->self)};
+    if (repair->scrub == NULL || repair->doubts == NULL) {
         return -1;
     }
-    reconcile_init(repair->reconcile);
-    return repair_map_init(&repair->map, memory, cluster);
+    scrub_epoch_renew(core); /* until scrub_load finds that the last one still holds */
+    return 0;
 }
 
 void repair_clear(struct repair *repair, struct memory *memory)
 {
-    repair_map_clear(&repair->map, memory);
-    memory_release(memory, repair->reconcile);
     scrub_destroy(repair->scrub, memory);
     doubts_destroy(repair->doubts, memory);
-    repair->reconcile = NULL;
     repair->scrub = NULL;
     repair->doubts = NULL;
 }
 
 uint64_t repair_through_ms(const struct core *core, uint64_t first, uint64_t last)
 {
-    if (core->repair.uses_scrub) {
-        return scrub_is_confirmed(core, first, last) ? scrub_through_ms(core, first, last) : 0;
-    }
-    return rounds_through_ms(core, first, last);
+    return scrub_is_confirmed(core, first, last) ? scrub_through_ms(core, first, last) : 0;
 }
 
 /* A change of the ring waits for this node's comparisons, or it counts for nothing until then. */

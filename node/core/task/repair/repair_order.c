@@ -2,7 +2,6 @@
 
 #include "base/assert.h"
 #include "node/core/state.h"
-#include "node/core/task/repair/before_22/orders.h"
 #include "node/core/task/repair/scrub_order.h"
 #include "node/core/task/repair/scrub_report.h"
 
@@ -13,20 +12,16 @@ static void order_set(struct core *core, uint64_t task, uint64_t after, uint64_t
                       uint64_t tables)
 {
     struct repair *repair = &core->repair;
-    if (repair->uses_scrub) {
-        scrub_order_add(core, after, up_to, tables);
-    } else {
-        orders_add(core, after, up_to, tables);
-    }
+    scrub_order_add(core, after, up_to, tables);
     if (repair->order.task != task) {
         repair->order = (struct repair_order){.task = task,
                                               .found = core->counters.comparison_differences,
                                               .mended = core->counters.comparison_repairs};
     }
-    repair->order.reached_ms = repair->due_ms = core->now_ms;
+    repair->order.reached_ms = core->now_ms;
 }
 
-void repair_order_begin(struct core *core, uint64_t after, uint64_t up_to, uint64_t tables)
+void repair_order(struct core *core, uint64_t after, uint64_t up_to, uint64_t tables)
 {
     const struct task *task = task_running(&core->tasks, TASK_REPAIR);
     task = task != NULL ? task : task_begin(&core->tasks, TASK_REPAIR, core->unix_ms);
@@ -39,12 +34,11 @@ static void order_end(struct core *core, struct task *task, enum columba_error e
     /* 0: from before this start, and not begun anew. */
     COLUMBA_ASSERT(core->repair.order.task == task->id || core->repair.order.task == 0);
     core->repair.order.task = 0;
-    repair_map_order_drop(&core->repair.map);
     scrub_order_drop(core);
     task_end(&core->tasks, task, core->unix_ms, error, text);
 }
 
-void repair_order_rest(struct core *core)
+static void order_rest(struct core *core)
 {
     struct task *task = task_running(&core->tasks, TASK_REPAIR);
     if (task != NULL && task->is_aborted) {
@@ -54,7 +48,7 @@ void repair_order_rest(struct core *core)
     }
 }
 
-void repair_order_look(struct core *core)
+static void order_look(struct core *core)
 {
     struct repair_order *order = &core->repair.order;
     struct task *task = task_running(&core->tasks, TASK_REPAIR);
@@ -64,8 +58,7 @@ void repair_order_look(struct core *core)
     if (order->task != task->id) {
         order_set(core, task->id, 0, 0, 0);
     }
-    const struct scrub_backlog backlog =
-        core->repair.uses_scrub ? scrub_order_backlog(core) : orders_backlog(core);
+    const struct scrub_backlog backlog = scrub_order_backlog(core);
     const uint32_t left = backlog.left;
     if (left > backlog.held_up || order->reached_ms == 0) { /* 0: resumed after a start */
         order->reached_ms = core->now_ms;
@@ -81,5 +74,14 @@ void repair_order_look(struct core *core)
         order_end(core, task, COLUMBA_OK, NULL);
     } else if (core->now_ms >= order->reached_ms + REACH_MS) {
         order_end(core, task, ERR_UNAVAILABLE, "some nodes cannot be reached");
+    }
+}
+
+void repair_order_tick(struct core *core)
+{
+    if (repair_is_allowed(core)) {
+        order_look(core);
+    } else {
+        order_rest(core);
     }
 }

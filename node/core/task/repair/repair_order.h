@@ -16,12 +16,11 @@ struct repair_order {
     uint64_t mended;
 };
 
-/* By tokens, as in repair.h. Another one, while the first is under way, is added to it. */
-void repair_order_begin(struct core *core, uint64_t after, uint64_t up_to, uint64_t tables);
-/* Now and then: the task is told how far it is. One that a restart interrupted begins again with
- * everything, unless the scrub has saved its passes. */
-void repair_order_look(struct core *core);
-/* The same while nothing is compared. */
-void repair_order_rest(struct core *core);
+/* The tokens (after, up_to], around the ring. `tables`: of table_bit; 0: all. Another order, while
+ * the first is running, is added to it. */
+void repair_order(struct core *core, uint64_t after, uint64_t up_to, uint64_t tables);
+/* Tells the task how far it is. One that a restart interrupted begins again with everything, unless
+ * the scrub has saved its passes. */
+void repair_order_tick(struct core *core);
 
 #endif

@@ -6,7 +6,7 @@
 #include "node/core/machine/doubts.h"
 #include "node/core/machine/partition.h"
 #include "node/core/state.h"
-#include "node/core/task/repair/before_22/orders.h"
+#include "node/core/task/repair/catch_up.h"
 #include "node/core/task/repair/scrub_notes.h"
 #include "node/core/task/repair/scrub_report.h"
 #include "node/core/task/repair/scrub_row.h"
@@ -155,12 +155,41 @@ static struct scrub_worker *doubt_next(struct core *core)
     return worker;
 }
 
+/* In turn, so that ranges which keep failing hold up no others. */
+static struct scrub_worker *catch_up_next(struct core *core)
+{
+    struct scrub *scrub = core->repair.scrub;
+    for (uint32_t i = 0; i < scrub->range_count; i++) {
+        struct scrub_range *range = &scrub->ranges[scrub->catch_up_range];
+        struct scrub_pass *pass = &range->catch_up.pass;
+        scrub->catch_up_range = (scrub->catch_up_range + 1) % scrub->range_count;
+        const uint16_t others = pass_is_free(core, pass) ? catch_up_plan(core, range) : 0;
+        if (others != 0) {
+            const uint16_t self = replicas_bit(&core->cluster, range->replicas, core->cluster.self);
+            return scrub_worker_create(core, LANE_CATCH_UP, range, pass, others | self);
+        }
+    }
+    return NULL;
+}
+
 /* ---- lanes ---- */
 
-/* Rows that are being streamed would be found to differ, and come a second time. */
+static bool is_enabled(const struct core *core)
+{
+    return core->mode == NODE_SERVING && core->config.repair_bytes_per_s > 0 &&
+           core->cluster.topology->node_count > 1;
+}
+
+/* Rows that are being streamed would be found to differ, and come a second time. A gain catches up
+ * even where repair is disabled. */
 static bool lane_may_run(const struct core *core, enum scrub_lane_kind kind)
 {
-    return kind == LANE_ORDER ? !core->streaming.is_under_way : !repair_is_awaited(core);
+    if (kind == LANE_CATCH_UP) {
+        return repair_is_awaited(core) && !core->streaming.is_under_way &&
+               core->now_ms >= core->repair.from_ms;
+    }
+    return is_enabled(core) &&
+           (kind == LANE_ORDER ? !core->streaming.is_under_way : !repair_is_awaited(core));
 }
 
 static uint64_t slot_due_ms(const struct core *core, enum scrub_lane_kind kind, unsigned slot)
@@ -183,7 +212,10 @@ static uint64_t slot_due_ms(const struct core *core, enum scrub_lane_kind kind, 
 static void slot_run(struct core *core, enum scrub_lane_kind kind, unsigned slot)
 {
     static struct scrub_worker *(*const next[SCRUB_LANES])(struct core *) = {
-        [LANE_ORDER] = order_next, [LANE_DOUBT] = doubt_next, [LANE_ROUTINE] = routine_next};
+        [LANE_CATCH_UP] = catch_up_next,
+        [LANE_ORDER] = order_next,
+        [LANE_DOUBT] = doubt_next,
+        [LANE_ROUTINE] = routine_next};
     struct scrub_lane *lane = &core->repair.scrub->lanes[kind];
     struct scrub_worker **worker = &lane->workers[slot];
     if (*worker == NULL) {
@@ -264,14 +296,13 @@ static void range_poll(struct core *core, struct scrub_range *range)
     range_stand_in(core, range);
 }
 
-static void poll_all(struct core *core)
+static void state_poll(struct core *core)
 {
     struct scrub *scrub = core->repair.scrub;
     /* A poll this late means that the process stood still while writes to it timed out. */
     if (scrub->poll_ms != 0 && core->now_ms >= scrub->poll_ms + core->config.write_timeout_ms / 2) {
         scrub_notes_missed(core, scrub->poll_ms);
     }
-    scrub->poll_ms = core->now_ms + MIN(core->config.repair_pause_ms, POLL_MS);
     scrub->scrubbed_bytes = 0;
     for (uint32_t i = 0; i < scrub->range_count; i++) {
         if (scrub->ranges[i].replicas->count > 1) {
@@ -285,6 +316,15 @@ static void poll_all(struct core *core)
         token_spans_count(&core->repair.doubts->spans, core->cluster.self) > 0) {
         scrub->doubts_due_ms = core->now_ms + core->config.repair_pause_ms;
     }
+}
+
+static void poll_all(struct core *core)
+{
+    struct scrub *scrub = core->repair.scrub;
+    if (is_enabled(core)) {
+        state_poll(core);
+    }
+    scrub->poll_ms = core->now_ms + MIN(core->config.repair_pause_ms, POLL_MS);
     for (unsigned kind = 0; kind < SCRUB_LANES; kind++) {
         scrub->lanes[kind].may_have_work = true;
     }
@@ -319,26 +359,18 @@ static void save_poll(struct core *core)
     }
 }
 
-static bool is_enabled(const struct core *core)
-{
-    if (!core->repair.uses_scrub || core->mode != NODE_SERVING) {
-        return false;
-    }
-    return core->config.repair_bytes_per_s > 0 && core->cluster.topology->node_count > 1;
-}
-
 static bool is_paused(const struct core *core)
 {
-    return core->clock_is_wrong || core->repair.scrub->is_closed;
+    return !repair_is_allowed(core) || core->cluster.topology->node_count == 1 ||
+           core->repair.scrub->is_closed;
 }
 
 void scrub_tick(struct core *core)
 {
-    if (!is_enabled(core)) {
-        return;
+    if (is_enabled(core)) {
+        clock_poll(core);
+        save_poll(core);
     }
-    clock_poll(core);
-    save_poll(core);
     if (is_paused(core)) {
         return;
     }
@@ -354,7 +386,7 @@ void scrub_tick(struct core *core)
 
 uint64_t scrub_next_due_ms(const struct core *core)
 {
-    if (!is_enabled(core) || is_paused(core)) {
+    if (is_paused(core)) {
         return UINT64_MAX;
     }
     uint64_t due_ms = core->repair.scrub->poll_ms;
@@ -375,6 +407,7 @@ void scrub_peer_changed(struct core *core, const struct event *event, bool was_u
     struct scrub *scrub = core->repair.scrub;
     struct scrub_peer *peer = &scrub->peers[event->peer.node];
     peer->has_stopped = event->peer.has_stopped;
+    scrub->lanes[LANE_CATCH_UP].may_have_work = true;
     if (!was_up || core->cluster.peers[event->peer.node].state == PEER_UP) {
         return;
     }
@@ -387,16 +420,6 @@ void scrub_peer_changed(struct core *core, const struct event *event, bool was_u
                 scrub_worker_peer_lost(core, scrub->lanes[kind].workers[slot]);
             }
         }
-    }
-}
-
-void scrub_format_set(struct core *core, uint16_t format)
-{
-    struct repair *repair = &core->repair;
-    if (format >= SCRUB_SINCE && !repair->uses_scrub) {
-        repair->uses_scrub = true;
-        repair_map_order_drop(&repair->map);
-        repair->order.task = 0; /* the scrub begins it again */
     }
 }
 
@@ -442,7 +465,7 @@ static bool doubts_only_pause(const struct core *core)
 
 bool scrub_keeps_up(const struct core *core)
 {
-    if (!core->repair.uses_scrub || repair_is_awaited(core)) {
+    if (repair_is_awaited(core)) {
         return false;
     }
     return doubts_only_pause(core) && scrub_through_ms(core, 0, UINT64_MAX) != 0;

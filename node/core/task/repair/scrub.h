@@ -1,10 +1,10 @@
 /*
- * Anti-entropy repair from cluster format 22 on. A write alone causes no comparison. Rows are
- * compared for three reasons:
+ * Anti-entropy repair. A write alone causes no comparison. Rows are compared for four reasons:
  *
- *   routine  A range's first replica compares it once in each scrub_interval, when all are up.
- *   doubt    A replica may have missed a write for which no hint exists (machine/doubts.h).
- *   order    An operator asks for it.
+ *   routine   A range's first replica compares it once in each scrub_interval, when all are up.
+ *   doubt     A replica may have missed a write for which no hint exists (machine/doubts.h).
+ *   order     An operator asks for it.
+ *   catch-up  This node rebuilds or gains the range, and streaming has left some (catch_up.h).
  *
  * This file decides what runs next. scrub_state.h has the invariants, and
  * docs/internals/design/repair.md the reasons.
@@ -12,7 +12,6 @@
 #ifndef COLUMBA_NODE_CORE_TASK_SCRUB_H
 #define COLUMBA_NODE_CORE_TASK_SCRUB_H
 
-#include "base/cluster_format.h"
 #include "node/core/core.h"
 
 void scrub_tick(struct core *core);
@@ -22,8 +21,6 @@ void scrub_peer_changed(struct core *core, const struct event *event, bool was_u
 
 /* For shells, between two steps. */
 
-/* The active cluster format: before scrub_load, and whenever it rises. */
-void scrub_format_set(struct core *core, uint16_t format);
 void scrub_disk_bytes_set(struct core *core, uint64_t bytes);
 /* Nothing is in flight, and the node will coordinate nothing more. True: the next tick records the
  * graceful stop, and the shell must commit that. */

@@ -20,6 +20,10 @@ static uint64_t rate_floor(const struct core *core)
 
 uint64_t scrub_rate(const struct core *core, enum scrub_lane_kind kind)
 {
+    if (kind == LANE_CATCH_UP) {
+        const uint64_t rate = background_rate(core, BACKGROUND_AWAITED_REPAIR, repair_rate(core));
+        return MAX(rate, rate_floor(core) + 1);
+    }
     const struct scrub_lane *lane = &core->repair.scrub->lanes[kind];
     const bool is_late =
         kind == LANE_DOUBT && core->now_ms > lane->idle_ms + REPAIR_YIELD_MAX_S * 1000;

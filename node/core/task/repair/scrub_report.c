@@ -54,7 +54,7 @@ uint64_t scrub_age_ms(const struct core *core)
 static uint32_t segments_between(uint64_t first, uint64_t last)
 {
     COLUMBA_ASSERT(first <= last);
-    return piece_of(last) - piece_of(first) + 1;
+    return segment_of(last) - segment_of(first) + 1;
 }
 
 static uint32_t pass_segments(const struct scrub_pass *pass)
@@ -109,7 +109,7 @@ static void doubts_count(const struct core *core, struct core_counters *counters
 void scrub_gauges_add(const struct core *core, struct core_counters *counters)
 {
     const struct scrub *scrub = core->repair.scrub;
-    if (!core->repair.uses_scrub || core->config.repair_bytes_per_s == 0) {
+    if (core->config.repair_bytes_per_s == 0) {
         return;
     }
     const struct scrub_backlog ordered = scrub_order_backlog(core);

@@ -1,7 +1,6 @@
 #include "node/core/task/repair/scrub_row.h"
 
 #include <sys/param.h>
-#include <xxhash.h>
 
 #include "base/assert.h"
 #include "base/cursor.h"
@@ -316,9 +315,7 @@ static bool may_have_lost_rows(const struct load *load, struct scrub_start start
 static void epoch_renew(struct core *core)
 {
     struct scrub *scrub = core->repair.scrub;
-    const uint64_t parts[] = {core->config.log_incarnation, core->config.start_count};
-    scrub->peers[core->cluster.self].epoch =
-        XXH3_64bits_withSeed(parts, sizeof(parts), core->config.seed) | 1U;
+    scrub_epoch_renew(core);
     order_resume(core, 0);
     core->repair.order.task = 0;
     for (uint32_t i = 0; i < scrub->range_count; i++) {

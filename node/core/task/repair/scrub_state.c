@@ -61,6 +61,13 @@ void scrub_destroy(struct scrub *scrub, struct memory *memory)
     memory_release(memory, scrub);
 }
 
+void scrub_epoch_renew(struct core *core)
+{
+    const uint64_t parts[] = {core->config.log_incarnation, core->config.start_count};
+    core->repair.scrub->peers[core->cluster.self].epoch =
+        XXH3_64bits_withSeed(parts, sizeof(parts), core->config.seed) | 1U;
+}
+
 struct scrub_range *scrub_range_from(const struct scrub *scrub, uint64_t token)
 {
     uint32_t low = 0;

@@ -23,7 +23,7 @@ struct core;
 struct scrub_worker;
 
 /* Why rows are compared. Each lane has its own workers and rate, so that none starves another. */
-enum scrub_lane_kind { LANE_ORDER, LANE_DOUBT, LANE_ROUTINE, SCRUB_LANES };
+enum scrub_lane_kind { LANE_CATCH_UP, LANE_ORDER, LANE_DOUBT, LANE_ROUTINE, SCRUB_LANES };
 
 /* One comparison of some tokens within a range. */
 struct scrub_pass {
@@ -37,6 +37,16 @@ struct scrub_pass {
     struct scrub_worker *worker; /* a worker that is not named here any more ends */
 };
 
+/* What the replicas of a range have given to this node, which lacks it (catch_up.h). */
+struct catch_up {
+    struct scrub_pass pass;
+    /* By position. */
+    uint64_t next[REPLICAS_MAX]; /* it has given the range's tokens before this one */
+    uint16_t finished;           /* it has given all */
+    uint16_t vouched;            /* it has given all but the segments that streaming has left */
+    uint32_t failures;
+};
+
 struct scrub_range {
     uint64_t first;
     uint64_t last;
@@ -47,6 +57,7 @@ struct scrub_range {
     uint64_t partial_ms;       /* when it was last compared without a replica that was down */
     struct scrub_pass routine;
     struct scrub_pass order;
+    struct catch_up catch_up;
     uint64_t bytes;      /* that the last routine pass read, on all replicas */
     uint64_t pass_bytes; /* that the current one has read */
 };
@@ -56,11 +67,12 @@ struct scrub_peer {
     uint64_t crashed_start; /* the count of its last start that followed a crash */
     bool is_confirmed;      /* it has reported its epoch since it was last unreachable */
     bool is_rebuilding;
-    bool is_disabled; /* its repair_rate is 0 */
-    bool holds_hints; /* for this node, or it may */
-    bool is_full;     /* its disk, so it cannot save its doubts */
-    bool has_stopped; /* gracefully */
-    uint64_t seen_ms; /* when it last became unreachable; 0: not since this start */
+    bool was_rebuilding; /* when this node asked it for data, so it lacks some too */
+    bool is_disabled;    /* its repair_rate is 0 */
+    bool holds_hints;    /* for this node, or it may */
+    bool is_full;        /* its disk, so it cannot save its doubts */
+    bool has_stopped;    /* gracefully */
+    uint64_t seen_ms;    /* when it last became unreachable; 0: not since this start */
     /* When this node last noticed that it may have missed the peer's writes and notes. 0: the peer
      * has reported on its hints since, or they have been given up. */
     uint64_t isolated_ms;
@@ -105,6 +117,7 @@ struct scrub {
     struct scrub_range *ranges; /* that this node replicates, ascending */
     uint32_t range_count;
     uint32_t newest_range;    /* the one that was finished last */
+    uint32_t catch_up_range;  /* the next one to be looked at */
     struct scrub_peer *peers; /* by handle; this node too */
     struct scrub_lane lanes[SCRUB_LANES];
     uint64_t doubt_token;   /* the sweep through this node's doubts continues here */
@@ -130,6 +143,9 @@ struct scrub {
 /* NULL: no memory. */
 struct scrub *scrub_create(struct memory *memory, const struct cluster *cluster);
 void scrub_destroy(struct scrub *scrub, struct memory *memory);
+
+/* This node may have lost committed rows. */
+void scrub_epoch_renew(struct core *core);
 
 /* The first range that ends at or after the token; NULL: none. */
 struct scrub_range *scrub_range_from(const struct scrub *scrub, uint64_t token);

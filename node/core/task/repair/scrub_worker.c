@@ -8,6 +8,7 @@
 #include "node/core/machine/partition.h"
 #include "node/core/replica/compare.h"
 #include "node/core/state.h"
+#include "node/core/task/repair/catch_up.h"
 #include "node/core/task/repair/mend.h"
 #include "node/core/task/repair/scrub_pace.h"
 
@@ -21,6 +22,8 @@
 #define IN_VAIN_MAX (2U * COMPARE_ROWS_MAX)
 /* Even the smallest partition costs a block from the disk. */
 #define SEEK_BYTES 4096U
+/* Summing up a byte costs a small part of what fetching it does, and a catch-up is in a hurry. */
+#define CATCH_UP_SUMS_FACTOR 4U
 
 static uint16_t others_of(const struct core *core, const struct scrub_worker *worker)
 {
@@ -79,7 +82,10 @@ static void worker_finish(struct core *core, struct scrub_worker *worker)
     worker->is_finished = true;
     pass->worker = NULL;
     core->repair.scrub->has_unsaved = true;
-    if (worker->lane == LANE_DOUBT) {
+    if (worker->lane == LANE_CATCH_UP) {
+        catch_up_advance(worker->range, others_of(core, worker), is_repaired);
+        pass->retry_ms = is_repaired ? 0 : retry_ms(core);
+    } else if (worker->lane == LANE_DOUBT) {
         if (!is_repaired) {
             /* A retry must not ask for more events than the attempt that ran out of time. */
             const bool has_new = core->repair.doubts->has_new;
@@ -110,9 +116,9 @@ static void checkpoint_set(struct core *core, struct scrub_worker *worker)
     if (!worker->survey.is_listing) {
         worker->in_vain = 0;
     }
-    /* An absent replica has been given a doubt of its own. */
-    const bool covers_all =
-        worker->lane == LANE_DOUBT || worker->present == scrub_range_all(worker->range);
+    /* An absent replica has a doubt, or a catch-up cursor, of its own. */
+    const bool covers_all = worker->lane == LANE_DOUBT || worker->lane == LANE_CATCH_UP ||
+                            worker->present == scrub_range_all(worker->range);
     if (covers_all && !worker->has_skipped) {
         worker->pass->cursor = worker->checkpoint;
         worker->unsaved_bytes = 0;
@@ -175,10 +181,11 @@ static void bytes_charge(struct core *core, struct scrub_worker *worker, uint64_
 
 /* ---- requests ---- */
 
-static uint64_t bytes_read(struct slice summary)
+static void summary_charge(struct core *core, struct scrub_worker *worker, struct slice summary)
 {
     COLUMBA_ASSERT(summary.size >= sizeof(uint32_t));
-    return MIN(bytes_get_u32_be(summary.data), ROW_MAX_BYTES + COMPARE_BYTES_MAX);
+    const uint64_t bytes = MIN(bytes_get_u32_be(summary.data), ROW_MAX_BYTES + COMPARE_BYTES_MAX);
+    bytes_charge(core, worker, bytes / (worker->lane == LANE_CATCH_UP ? CATCH_UP_SUMS_FACTOR : 1));
 }
 
 static void own_read(struct core *core, struct op *op, const struct event *event)
@@ -189,7 +196,7 @@ static void own_read(struct core *core, struct op *op, const struct event *event
         step_fail(core, op);
         return;
     }
-    bytes_charge(core, worker, bytes_read(event->read_done.packed));
+    summary_charge(core, worker, event->read_done.packed);
     step_end(core, op);
 }
 
@@ -198,16 +205,21 @@ static void other_answered(struct core *core, struct op *op, uint16_t node,
 {
     struct scrub_worker *worker = op->request;
     const struct message_compared *response = &message->compared;
-    if (message->type != MESSAGE_COMPARED || response->error != COLUMBA_OK) {
+    const bool is_compared = message->type == MESSAGE_COMPARED;
+    if (is_compared ? response->error != COLUMBA_OK
+                    : message->type == MESSAGE_STATUS && message->status.error != COLUMBA_OK) {
         step_fail(core, op);
         return;
     }
-    if (!survey_take_other(&worker->survey, response->summary)) {
+    if (!is_compared || !survey_take_other(&worker->survey, response->summary)) {
         core->counters.comparisons_refused++;
         step_fail(core, op);
         return;
     }
-    bytes_charge(core, worker, bytes_read(response->summary));
+    if (worker->lane == LANE_CATCH_UP) {
+        core->repair.scrub->peers[node].was_rebuilding |= response->is_rebuilding;
+    }
+    summary_charge(core, worker, response->summary);
     worker->awaited &= (uint16_t)~replicas_bit(&core->cluster, worker->range->replicas, node);
     if (worker->awaited == 0) {
         survey_advance(&worker->survey);
@@ -300,7 +312,8 @@ static void rows_repaired(struct core *core, const struct mended *mended)
     worker->survey.found_count = 0;
     worker->in_vain = mended->repaired > 0 ? 0 : worker->in_vain + mended->in_vain;
     worker->has_failed |= mended->refused > 0 || worker->in_vain > IN_VAIN_MAX;
-    worker->has_skipped |= mended->leaves_behind;
+    /* A replica with a full disk can still give. The scrub that follows sees to the rest. */
+    worker->has_skipped |= mended->leaves_behind && worker->lane != LANE_CATCH_UP;
     if (mended->failed > 0) {
         worker->has_skipped |= worker->failures == FAILURES_MAX;
         worker->has_failed |= !worker->has_skipped;

@@ -4,7 +4,8 @@
  *
  * A failed step is retried from the last checkpoint. If requests keep failing, the worker ends, and
  * the pass resumes later. Rows that cannot be repaired are skipped, so that they hold up no others.
- * The pass's cursor stays before such rows, and it does not move while a replica is absent.
+ * The pass's cursor stays before such rows, and it does not move while a replica is absent,
+ * unless the pass is a doubt or a catch-up.
  */
 #ifndef COLUMBA_NODE_CORE_TASK_SCRUB_WORKER_H
 #define COLUMBA_NODE_CORE_TASK_SCRUB_WORKER_H

@@ -5,8 +5,7 @@
  * This replica sums up a *chunk* in parts, and all others sum up the same parts. All of them then
  * list the rows of the parts that differ anywhere. Every response is held against the same local
  * summary, so a row that is not found has, on every replica, all that any of them had when the
- * survey began. Comparing pair by pair (reconcile.h) shows that only if nothing is written
- * meanwhile.
+ * survey began. Comparing pair by pair would show that only if nothing is written meanwhile.
  *
  *     survey_request, to this replica     survey_take_own
  *     survey_request, to all others       survey_take_other for each, then survey_advance

@@ -6,8 +6,7 @@
 #include "node/store/scan/chunk.h"
 
 #define HEADER_BYTES 25U
-#define CHECKPOINT_MAX_BYTES                                                                       \
-    (HEADER_BYTES + 10U + KEY_MAX_BYTES + CHANGES_PIECES / 8 + 2 * NODES_MAX)
+#define CHECKPOINT_MAX_BYTES (HEADER_BYTES + 10U + KEY_MAX_BYTES + SEGMENTS / 8 + 2 * NODES_MAX)
 
 static const struct task *task_of(struct core *core)
 {
@@ -32,7 +31,7 @@ static void header_write(struct core *core, struct writer *writer)
 
 static bool may_save(struct core *core)
 {
-    if (core->format < CHECKPOINT_SINCE || core->mode != NODE_SERVING || core->disk_is_full) {
+    if (core->mode != NODE_SERVING || core->disk_is_full) {
         return false;
     }
     if (core->streaming.checkpoint.is_frozen || others_may_be_late(core)) {
@@ -54,7 +53,7 @@ void checkpoint_save(struct core *core)
     header_write(core, &writer);
     writer_u64(&writer, streaming->credit_rows);
     writer_sized(&writer, key_slice(&streaming->spans.front));
-    for (unsigned i = 0; i < CHANGES_PIECES / 64; i++) {
+    for (unsigned i = 0; i < SEGMENTS / 64; i++) {
         writer_u64(&writer, streaming->left.bits[i]);
     }
     for (uint16_t position = 0; position < core->cluster.topology->node_count; position++) {
@@ -81,14 +80,14 @@ static void row_apply(struct core *core, struct slice row)
 {
     struct streaming *streaming = &core->streaming;
     struct reader reader = reader_of(row);
-    struct changes left;
+    struct segments left;
     bool is_absent[NODES_MAX] = {false};
     if (!header_matches(core, reader_bytes(&reader, HEADER_BYTES))) {
         return;
     }
     const uint64_t credit_rows = reader_u64(&reader);
     const struct slice front = reader_sized(&reader);
-    for (unsigned i = 0; i < CHANGES_PIECES / 64; i++) {
+    for (unsigned i = 0; i < SEGMENTS / 64; i++) {
         left.bits[i] = reader_u64(&reader);
     }
     while (!reader.failed && reader_left(&reader) > 0) {

@@ -1,5 +1,5 @@
 /*
- * Streaming's progress on disk, from cluster format 22 on.
+ * Streaming's progress on disk.
  *
  *   LOCAL_META "streaming"  [format u8][log incarnation u64][ring version u64][task u64]
  *                           [credit u64][front sized][left u64 * 64][absent position u16]*
@@ -14,8 +14,6 @@
 
 #include <stdbool.h>
 #include <stdint.h>
-
-#include "base/cluster_format.h"
 
 #define CHECKPOINT_FORMAT 1U
 

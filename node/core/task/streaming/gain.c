@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "node/core/state.h"
+#include "node/core/task/repair/catch_up.h"
 
 #define LOOK_MS 250u
 
@@ -10,7 +11,7 @@ void gain_begin(struct core *core)
     struct gain *gain = &core->gain;
     COLUMBA_ASSERT(gain->state != GAIN_UNDER_WAY);
     *gain = (struct gain){.state = GAIN_UNDER_WAY, .before = rebuild_rows(core)};
-    repair_anew(core);
+    catch_up_restart(core);
     logs_take_begin(core);
     streaming_begin(core);
 }

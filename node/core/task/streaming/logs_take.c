@@ -9,7 +9,8 @@
 #include "node/core/task/streaming/stream_pace.h"
 #include "node/core/replica/log/log_rows.h"
 #include "node/core/state.h"
-#include "node/core/task/streaming/givers.h"
+#include "node/core/task/repair/scrub_state.h"
+#include "node/core/task/repair/givers.h"
 
 /* Before somebody who could not be asked, or refused, is tried again. */
 #define PAUSE_LOGS_MS 250u
@@ -234,7 +235,7 @@ static void logs_answered(struct core *core, struct op *op, uint16_t node,
     bool is_answer = message->type == MESSAGE_LOGS && message->logs.error == COLUMBA_OK;
     enum columba_error error = is_unable ? COLUMBA_OK : ERR_BAD_ANSWER;
     if (is_answer && core->mode == NODE_SERVING && batch_has_room(&core->batch)) {
-        core->repair.map.peers[node].was_rebuilding |= message->logs.is_rebuilding && !is_own;
+        core->repair.scrub->peers[node].was_rebuilding |= message->logs.is_rebuilding && !is_own;
         error = page_take(core, &message->logs, is_own);
     }
     if (error == ERR_NO_MEMORY) {

@@ -2,26 +2,10 @@
 
 #include "base/assert.h"
 #include "node/core/state.h"
-#include "node/core/task/streaming/givers.h"
+#include "node/core/task/repair/catch_up.h"
+#include "node/core/task/repair/givers.h"
 
 #define LOOK_MS 500u
-
-static uint16_t compared_with(const struct core *core, const struct replica_set *replicas,
-                              uint32_t piece)
-{
-    COLUMBA_ASSERT(replicas->settled <= replicas->count);
-    unsigned compared = 0;
-    for (unsigned i = 0; i < replicas->settled; i++) {
-        uint16_t node = core->cluster.handles[replicas->node[i]];
-        compared |= changes_has(&core->repair.map.peers[node].compared, piece) ? 1u << i : 0u;
-    }
-    return (uint16_t)compared;
-}
-
-static bool is_enough(const struct givers *givers, uint16_t compared)
-{
-    return givers_cover(givers, compared) && (givers->losing & ~compared) == 0;
-}
 
 /* Who is missing for a piece that was compared with some; empty: those that are up will do. */
 static struct slice awaited_name(const struct core *core, const struct replica_set *replicas,
@@ -39,18 +23,17 @@ static struct slice awaited_name(const struct core *core, const struct replica_s
             name = core->cluster.topology->nodes[replicas->node[i]].name;
         }
     }
-    return name.size == 0 || is_enough(givers, (uint16_t)reached) ? slice_of(NULL, 0) : name;
+    return name.size == 0 || givers_suffice(givers, (uint16_t)reached) ? slice_of(NULL, 0) : name;
 }
 
-/* Pieces of one range, without wrapping. */
-static void range_look(const struct core *core, const struct replica_set *replicas, uint64_t first,
-                       uint64_t last, struct rebuild_pieces *pieces)
+static void range_look(const struct core *core, const struct scrub_range *range,
+                       struct rebuild_pieces *pieces)
 {
-    COLUMBA_ASSERT(first <= last); /* without wrapping */
+    const struct replica_set *replicas = range->replicas;
     const struct givers givers = givers_of(core, replicas);
-    for (uint32_t piece = piece_of(first); piece <= piece_of(last); piece++) {
-        uint16_t compared = compared_with(core, replicas, piece);
-        if (is_enough(&givers, compared)) {
+    for (uint32_t piece = segment_of(range->first); piece <= segment_of(range->last); piece++) {
+        const uint16_t compared = catch_up_given(core, range, piece);
+        if (givers_suffice(&givers, compared)) {
             pieces->compared++;
         } else if (pieces->awaited.size == 0) {
             pieces->awaited = awaited_name(core, replicas, &givers, compared);
@@ -62,19 +45,12 @@ static void range_look(const struct core *core, const struct replica_set *replic
 
 struct rebuild_pieces rebuild_measure(const struct core *core, bool is_of_gain)
 {
-    const struct cluster *cluster = &core->cluster;
+    const struct scrub *scrub = core->repair.scrub;
     struct rebuild_pieces pieces = {0};
-    uint64_t token = 0;
-    for (bool is_last = false; !is_last;) {
-        const struct ring_range range = placement_range_at(cluster->topology, token);
-        const uint64_t last = range.up_to;
-        if (is_of_gain ? givers_gains(cluster, range.replicas)
-                       : cluster_replicates(cluster, range.replicas, cluster->self)) {
-            range_look(core, range.replicas, token, last, &pieces);
+    for (uint32_t i = 0; i < scrub->range_count; i++) {
+        if (!is_of_gain || givers_gains(&core->cluster, scrub->ranges[i].replicas)) {
+            range_look(core, &scrub->ranges[i], &pieces);
         }
-        COLUMBA_ASSERT(last >= token); /* so it goes on */
-        is_last = last == UINT64_MAX;
-        token = last + 1;
     }
     COLUMBA_ASSERT(pieces.compared <= pieces.total && pieces.streamed <= pieces.total);
     return pieces;
@@ -135,6 +111,9 @@ void rebuild_look(struct core *core)
         return;
     }
     if (is_first) {
+        /* Until then, a coordinator may count what this node acknowledged before it lost its data.
+         * That write could reach another replica after this node has asked it. */
+        core->repair.from_ms = core->now_ms + core->config.write_timeout_ms;
         logs_take_begin(core);
         streaming_begin(core);
     }

@@ -5,8 +5,7 @@
  * who the members are, is not known to it. What is written meanwhile comes as a hint, like to a
  * node that is down.
  *
- *   REBUILDING --streamed (streaming.h), and every range compared with enough others--> counted
- * again
+ *   REBUILDING --streamed (streaming.h), then caught up with enough others (catch_up.h)--> counted
  *
  * Enough: what a quorum had acknowledged, this replica among it, is on one of them at least. A
  * quorum of three has two, so both others; of five three others. One that had lost its data as well

@@ -24,7 +24,7 @@
 /* At its floor, a stream takes about this long, whatever its size. */
 #define STREAM_MAX_S 86400U
 /* One large partition must not pass for the density of the whole ring. */
-#define SAMPLE_MIN_SEGMENTS (CHANGES_PIECES / 64U)
+#define SAMPLE_MIN_SEGMENTS (SEGMENTS / 64U)
 
 static void distances_forget(struct stream_pace *pace, uint64_t now_ms)
 {
@@ -34,7 +34,7 @@ static void distances_forget(struct stream_pace *pace, uint64_t now_ms)
 
 void stream_pace_init(struct stream_pace *pace, uint64_t now_ms)
 {
-    *pace = (struct stream_pace){.window = STREAM_WINDOW_MIN, .first_segment = CHANGES_PIECES};
+    *pace = (struct stream_pace){.window = STREAM_WINDOW_MIN, .first_segment = SEGMENTS};
     distances_forget(pace, now_ms);
 }
 
@@ -46,7 +46,7 @@ uint32_t stream_pace_requests_max(const struct stream_pace *pace)
 
 void stream_pace_advance(struct stream_pace *pace, uint64_t token, uint64_t bytes)
 {
-    const uint32_t segment = piece_of(token);
+    const uint32_t segment = segment_of(token);
     pace->received_bytes += bytes;
     pace->first_segment = MIN(pace->first_segment, segment);
     pace->last_segment = MAX(pace->last_segment, segment);
@@ -60,7 +60,7 @@ static uint64_t rate_floor(const struct stream_pace *pace)
     COLUMBA_ASSERT(pace->first_segment <= pace->last_segment);
     const uint32_t spanned = pace->last_segment - pace->first_segment + 1;
     const uint64_t segment_bytes = pace->received_bytes / MAX(spanned, SAMPLE_MIN_SEGMENTS);
-    return segment_bytes * CHANGES_PIECES / STREAM_MAX_S;
+    return segment_bytes * SEGMENTS / STREAM_MAX_S;
 }
 
 uint64_t stream_pace_bytes_per_s(const struct core *core)

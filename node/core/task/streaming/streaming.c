@@ -5,7 +5,8 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "node/core/state.h"
-#include "node/core/task/streaming/givers.h"
+#include "node/core/task/repair/catch_up.h"
+#include "node/core/task/repair/givers.h"
 #include "node/core/task/streaming/transfer.h"
 
 /* After a failure; and so many in a row are time enough for a node that starts to be heard. */
@@ -30,8 +31,7 @@ static uint64_t front_token(const struct streaming *streaming)
 static void ingestion_look(struct core *core)
 {
     struct streaming *streaming = &core->streaming;
-    if (!core->is_rebuilding || core->config.ingest_table_bytes == 0 ||
-        core->format < INGEST_SINCE) {
+    if (!core->is_rebuilding || core->config.ingest_table_bytes == 0) {
         return;
     }
     if (core->ingest.state != INGEST_UNUSED || core->ingest.has_requested) {
@@ -78,14 +78,14 @@ void core_streaming_hold(struct core *core)
 bool streaming_has_passed(const struct streaming *streaming, uint32_t piece)
 {
     return !streaming->is_under_way || streaming->is_through ||
-           piece < piece_of(front_token(streaming));
+           piece < segment_of(front_token(streaming));
 }
 
 /* What lies between these tokens is left to the comparisons. */
 static void tokens_leave(struct streaming *streaming, uint64_t first, uint64_t last)
 {
-    for (uint32_t piece = piece_of(first); piece <= piece_of(last); piece++) {
-        changes_set(&streaming->left, piece);
+    for (uint32_t piece = segment_of(first); piece <= segment_of(last); piece++) {
+        segments_add(&streaming->left, piece);
     }
 }
 
@@ -170,8 +170,8 @@ static void leap_judge(struct streaming *streaming, const struct transferred *tr
     const struct span *next = spans_next(&streaming->spans);
     /* Else an answer says where to go on. */
     if (next != NULL && streaming->spans.counts[SPAN_REQUESTED] == 0) {
-        uint64_t piece = piece_of(span_first(next)) + streaming->leap;
-        uint64_t last = piece >= CHANGES_PIECES ? UINT64_MAX : (piece << CHANGES_SHIFT) - 1;
+        uint64_t piece = segment_of(span_first(next)) + streaming->leap;
+        uint64_t last = piece >= SEGMENTS ? UINT64_MAX : (piece << SEGMENT_SHIFT) - 1;
         pending_leave(streaming, last);
     }
 }
@@ -407,18 +407,10 @@ static bool table_is_due(const struct core *core)
 static void streaming_end(struct core *core)
 {
     struct streaming *streaming = &core->streaming;
-    struct changes given;
     pending_leave(streaming, UINT64_MAX);
     checkpoint_save(core);
-    for (unsigned i = 0; i < CHANGES_PIECES / 64; i++) {
-        given.bits[i] = ~streaming->left.bits[i];
-    }
     streaming->is_under_way = false;
-    for (uint16_t position = 0; position < core->cluster.topology->node_count; position++) {
-        if (!streaming->is_absent[position]) {
-            repair_given(core, core->cluster.handles[position], &given);
-        }
-    }
+    catch_up_take_stream(core);
 }
 
 void streaming_tick(struct core *core)

@@ -5,8 +5,8 @@
  * ends chasing what is being written.
  *
  * A piece of the ring of which all has come counts as compared with those who vouched for it. The
- * rest is left to the comparisons that follow (repair.h). So it can give up where it keeps failing,
- * and leaps over what turns out to be here already, as out of a backup.
+ * rest is left to the comparisons that follow (catch_up.h). So it can give up where it keeps
+ * failing, and leaps over what turns out to be here already, as out of a backup.
  *
  * Several spans of keys are requested at once (spans.h), as many and as fast as stream_pace.h
  * allows. After a restart it resumes from its checkpoint (checkpoint.h).
@@ -18,7 +18,7 @@
 #include <stdint.h>
 
 #include "base/limits.h"
-#include "node/core/machine/changes.h"
+#include "node/core/task/repair/segments.h"
 #include "node/core/task/streaming/checkpoint.h"
 #include "node/core/task/streaming/spans.h"
 #include "node/core/task/streaming/transfer.h"
@@ -37,7 +37,7 @@ struct streaming {
     /* Rows that were lacking, less those that were here. The more there are, the more repair would
      * have to fetch: so it does not leap, and waits longer for a source. */
     uint64_t credit_rows;
-    struct changes left;       /* pieces of which not all has come */
+    struct segments left;      /* pieces of which not all has come */
     bool is_absent[NODES_MAX]; /* by position: givers that have not vouched for everything */
     struct checkpoint checkpoint;
     struct transfers transfers;

@@ -8,6 +8,7 @@
 #include "node/core/machine/mail.h"
 #include "node/core/machine/peer_status.h"
 #include "node/core/state.h"
+#include "node/core/task/repair/scrub_state.h"
 #include "node/core/task/streaming/dispute.h"
 #include "node/store/row/row.h"
 #include "node/store/scan/summary.h"
@@ -253,7 +254,7 @@ static bool answer_take(struct core *core, struct transfer *transfer, uint16_t n
         return false;
     }
     if (node != core->config.self) {
-        core->repair.map.peers[node].was_rebuilding |= message->compared.is_rebuilding;
+        core->repair.scrub->peers[node].was_rebuilding |= message->compared.is_rebuilding;
         delay_note(core, transfer, node);
     }
     *out_bytes = message->compared.summary;

@@ -246,7 +246,11 @@ static void commit(void)
 
 static void peers_serve(const struct said *said)
 {
-    const struct message *answer = said->is_answer || solo.peers == NULL ? NULL : solo.peers(said);
+    static const struct message note = {.type = MESSAGE_REPAIR_NOTE, .repair_note.epoch = 1};
+    if (said->is_answer || solo.peers == NULL) {
+        return;
+    }
+    const struct message *answer = said->message.type == note.type ? &note : solo.peers(said);
     if (answer != NULL) {
         solo_step(
             &(struct event){.type = EVENT_ANSWER, .answer = {said->to, said->request_id, answer}});

@@ -304,20 +304,6 @@ static void a_batch_is_durable_after_its_commit_and_an_empty_one_with_those_befo
     assert_false(core_is_durable(solo.core, committing + 2));
 }
 
-static void a_row_that_comes_or_goes_is_to_be_compared_and_a_local_one_is_not(void **state)
-{
-    (void)state;
-    const enum effect_type types[] = {EFFECT_MERGE, EFFECT_DROP, EFFECT_PUT, EFFECT_REMOVE};
-    const struct cell cell = {.column = COLUMN_REGISTER_STATE, .timestamp = 1, .value = TEXT("s")};
-    for (uint32_t i = 0; i < COUNT_OF(types); i++) {
-        const struct key_bytes key = row_key_encode(&(struct row_key){
-            .token = (UINT64_C(0xabc) + i) << CHANGES_SHIFT, .table = TABLE_REGISTER});
-        assert_true(batch_write(solo.core, types[i], key_slice(&key),
-                                i % 2 == 0 ? row_build(&solo.arena, &cell, 1) : NOTHING));
-        assert_int_equal(changes_has(&solo.core->changes, 0xabc + i), i < 2);
-    }
-}
-
 static void the_row_of_a_task_that_finds_no_memory_goes_into_a_later_batch(void **state)
 {
     (void)state;
@@ -478,7 +464,6 @@ int test_solo_machine(void)
         TEST(tails_are_waited_for_with_a_part_of_the_places_and_of_the_memory_and_not_for_long),
         TEST(an_effect_has_bytes_of_its_own_or_is_none),
         TEST(a_batch_is_durable_after_its_commit_and_an_empty_one_with_those_before),
-        TEST(a_row_that_comes_or_goes_is_to_be_compared_and_a_local_one_is_not),
         TEST(the_row_of_a_task_that_finds_no_memory_goes_into_a_later_batch),
         TEST(clients_are_to_wait_for_a_moment_for_who_is_not_heard_of_yet_or_starts_again),
         TEST(clients_are_told_how_wrong_the_clock_is_now_and_the_node_itself_is_served),

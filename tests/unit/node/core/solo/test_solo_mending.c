@@ -4,13 +4,13 @@
 
 #include "node/core/replica/compare.h"
 #include "node/core/state.h"
-#include "node/core/task/streaming/givers.h"
+#include "node/core/task/repair/scrub_state.h"
+#include "node/core/task/repair/givers.h"
 #include "node/core/task/streaming/transfer.h"
 #include "node/store/scan/summary.h"
 #include "proto/happening.h"
 #include "tests/sim/model/found.h"
 #include "solo_hindrance.h"
-#include "node/core/task/repair/reconcile.h"
 
 #define NODES 4u
 #define LAST_TOKEN (UINT64_MAX / NODES) /* of the first range, where the rows are */
@@ -294,31 +294,18 @@ static void rows_of_two_partitions_with_one_id_are_each_mended(void **state)
     assert_true(twins_are_here() && solo_counters().comparison_differences == 2);
 }
 
-static void tokens_are_repaired_through_the_time_of_their_oldest_piece(void **state)
+static void tokens_are_repaired_through_the_time_of_their_oldest_range(void **state)
 {
     (void)state;
-    const uint64_t piece = UINT64_C(1) << CHANGES_SHIFT;
     ring_start();
-    const uint64_t first_ms = solo.unix_ms;
     pieces_order(0, 0);
-    pieces_order(piece - 1, piece);
-    assert_int_equal(core_repaired_through_ms(solo.core, piece, piece), first_ms + SECOND_MS);
-    assert_int_equal(core_repaired_through_ms(solo.core, 0, piece), first_ms);
-    assert_int_equal(core_repaired_through_ms(solo.core, piece, 2 * piece), first_ms);
-}
-
-static void comparisons_wait_for_a_connection_and_not_for_paused_hints(void **state)
-{
-    (void)state;
-    ring_start();
-    solo.config.repair_pause_ms = 600 * SECOND_MS;
-    solo_start();
-    solo_step(&(struct event){.type = EVENT_HINTS, .hints.are_paused = true});
-    hints_keep(solo.core, PEER, fanout_of(user_of("a"), HAPPENED_ACT, user_of("b"), user_of("c")));
-    assert_int_equal(pieces_order(0, 0)->state, TASK_DONE);
-    solo_step(&(struct event){.type = EVENT_PEER, .peer = {.node = PEER, .alive = true}});
-    solo_wait(solo.config.repair_pause_ms);
-    assert_int_equal(solo_counters().comparisons_held_up, 4); /* due by their age meanwhile */
+    const struct scrub_range *range = &solo.core->repair.scrub->ranges[1];
+    const uint64_t second_ms = solo.unix_ms;
+    pieces_order(range->first - 1, range->last);
+    assert_true(core_repaired_through_ms(solo.core, range->first, range->last) >= second_ms);
+    assert_in_range(core_repaired_through_ms(solo.core, 0, range->last), 1, second_ms - 1);
+    assert_in_range(core_repaired_through_ms(solo.core, range->first, range->last + 1), 1,
+                    second_ms - 1);
 }
 
 static void without_room_at_any_moment_a_chunk_is_here_or_not_whole(void **state)
@@ -409,7 +396,7 @@ static void rows_of_a_keyspace_that_was_dropped_are_neither_streamed_nor_mended(
     ring_start();
     row_put(key_of(PARTITION_REGISTER, id, TABLE_REGISTER), NODES);
     assert_int_equal(pieces_order(token - 1, token)->state, TASK_DONE);
-    assert_int_equal(solo_counters().comparison_differences, NODES - 1);
+    assert_int_equal(solo_counters().comparison_differences, 1);
     solo.config.is_rebuilding = true;
     solo_start();
     solo_wait(solo.config.write_timeout_ms + SECOND_MS);
@@ -430,31 +417,8 @@ static void without_operations_at_any_moment_all_is_mended_in_the_end(void **sta
         hindrance_lasts(&it, 50);
         solo_wait(SECOND_MS);
         assert_true(twins_are_here() && core_tasks(solo.core)->running == 0);
-        assert_int_equal(solo.core->repair.mends + solo.core->repair.mending, 0);
+        assert_int_equal(solo.core->repair.mending, 0);
     }
-}
-
-static void rows_of_so_many_answers_are_mended_at_once_and_the_rest_afterwards(void **state)
-{
-    (void)state;
-    uint64_t rows = 0;
-    ring_start();
-    solo.config.compare_rows_max = 2;
-    solo_start();
-    for (uint64_t number = 0; rows < 60; number++) {
-        const struct id id = id_of_name(ID_REGISTER, u64_bytes(number));
-        if (token_of_partition(PARTITION_REGISTER, &id) <= LAST_TOKEN) {
-            row_put(key_of(PARTITION_REGISTER, id, TABLE_REGISTER), NODES);
-            rows++;
-        }
-    }
-    solo.holds_commits = true;
-    const struct task *task = pieces_order(0, 0);
-    assert_int_equal(solo.core->repair.mends, 16);
-    assert_int_equal(repair_next_due_ms(solo.core), UINT64_MAX);
-    solo.holds_commits = false;
-    solo_wait(2 * SECOND_MS);
-    assert_true(task->state == TASK_DONE && task->found == rows && task->mended == rows);
 }
 
 static void a_node_is_not_busy_by_the_rows_that_it_is_given(void **state)
@@ -480,39 +444,6 @@ static void who_turns_out_to_be_rebuilt_has_no_say_in_a_dispute(void **state)
     chunk_ask();
     assert_true(ring.chunk.is_whole && ring.chunk.givers == (1u << PEER | 1u << 3));
     assert_int_equal(solo_sent_count(MESSAGE_COMPARE), 3 + 2 * 2);
-}
-
-static void a_comparison_finds_just_what_differs_whichever_answer_is_cut_and_whatever_was_before(
-    void **state)
-{
-    (void)state;
-    const struct key_bytes begin = tokens_begin_key(0), end = tokens_end_key(100);
-    struct reconcile_question asked;
-    ring_start();
-    for (uint64_t token = 1; token <= 9; token++) { /* both have 5, and one each other */
-        row_put(row_key_encode(&(struct row_key){.token = token, .table = TABLE_REGISTER}),
-                token == 5 ? NODES : (uint16_t)(PEER + token % 2));
-    }
-    struct reconcile *reconcile = solo.core->repair.reconcile;
-    for (unsigned cut = 0; cut < 4; cut++) {
-        unsigned found = 0;
-        reconcile->is_asked = reconcile->has_first = true; /* one that was given up */
-        reconcile_begin(reconcile, key_slice(&begin), key_slice(&end));
-        for (unsigned i = 0; reconcile_next(reconcile, &asked); i++) {
-            struct read_query query = compare_query(
-                solo.core, &(struct message_compare){0, asked.begin, asked.end, asked.has_bounds,
-                                                     asked.bounds, .hash_key = 1});
-            query.limit_rows = i == cut ? 1 : query.limit_rows;
-            assert_int_equal(
-                reconcile_answer(reconcile,
-                                 found_view(ring.stores[PEER + asked.is_for_them], &query).packed),
-                COLUMBA_OK);
-            for (uint32_t k = 0; k < reconcile->found_count; k++) {
-                found |= 1u << reconcile->found[k].bytes[7];
-            }
-        }
-        assert_int_equal(found, 0x3fe - (1u << 5));
-    }
 }
 
 static void the_own_disk_has_as_long_for_a_chunk_as_a_giver(void **state)
@@ -554,8 +485,13 @@ static void a_node_is_not_busy_by_the_rows_that_it_mends(void **state)
             key_of(PARTITION_REGISTER, id_of_name(ID_REGISTER, u64_bytes(number)), TABLE_REGISTER),
             NODES);
     }
+    solo_step(&(struct event){.type = EVENT_REPAIR, .repair = {0, LAST_TOKEN, 0}});
+    for (unsigned ms = 0; solo_counters().comparisons == 0; ms++) { /* its fold takes a commit */
+        assert_true(ms < SECOND_MS);
+        solo_wait(1);
+    }
     solo.holds_commits = true;
-    pieces_order(0, LAST_TOKEN);
+    solo_wait(SECOND_MS);
     assert_true(solo_counters().replica_writes > 70 && solo.core->background.samples == 0);
 }
 
@@ -603,7 +539,7 @@ static void differences_that_are_none_end_no_comparison_while_others_are_mended(
     }
     solo.peers = most_have_gone;
     const struct task *task = pieces_order(0, LAST_TOKEN);
-    assert_true(task->state == TASK_DONE && task->found > 3 * 70);
+    assert_true(task->state == TASK_DONE && task->found > 70);
 }
 
 static void rows_with_the_longest_keys_are_streamed_each_once_though_a_chunk_ends_among_them(
@@ -661,14 +597,17 @@ static void differences_that_are_none_add_up_over_the_answers(void **state)
 {
     (void)state;
     ring_start();
-    solo.core->config.compare_rows_max = 16;
-    for (uint64_t number = 0; number < 120 * NODES; number++) {
-        row_put(
-            key_of(PARTITION_REGISTER, id_of_name(ID_REGISTER, u64_bytes(number)), TABLE_REGISTER),
-            NODES);
-    }
+    row_put(key_of(PARTITION_REGISTER, twins_id(), TABLE_REGISTER), NODES);
     solo.peers = all_have_gone;
-    assert_int_equal(pieces_order(0, LAST_TOKEN)->state, TASK_RUNNING);
+    solo_step(&(struct event){.type = EVENT_REPAIR, .repair = {0, LAST_TOKEN, 0}});
+    struct scrub_worker **workers = solo.core->repair.scrub->lanes[LANE_ORDER].workers;
+    for (unsigned ms = 0; workers[0] == NULL; ms++) {
+        assert_true(ms < SECOND_MS);
+        solo_wait(1);
+    }
+    workers[0]->in_vain = 2 * COMPARE_ROWS_MAX; /* as many as it puts up with */
+    solo_wait(SECOND_MS / 2);
+    assert_true(workers[0] != NULL && workers[0]->failures == 1);
 }
 
 int test_solo_mending(void)
@@ -681,18 +620,15 @@ int test_solo_mending(void)
         TEST(none_of_those_who_are_away_counts_as_having_given),
         TEST(a_row_that_was_not_mended_is_not_made_up_for_by_later_ones),
         TEST(rows_of_two_partitions_with_one_id_are_each_mended),
-        TEST(tokens_are_repaired_through_the_time_of_their_oldest_piece),
-        TEST(comparisons_wait_for_a_connection_and_not_for_paused_hints),
+        TEST(tokens_are_repaired_through_the_time_of_their_oldest_range),
         TEST(without_room_at_any_moment_a_chunk_is_here_or_not_whole),
         TEST(a_summary_that_is_cut_or_comes_with_an_error_vouches_for_nothing),
         TEST(a_chunk_says_what_it_was_and_fails_on_a_full_disk),
         TEST(a_row_is_not_taken_for_one_of_the_partition_whose_token_it_claims),
         TEST(rows_of_a_keyspace_that_was_dropped_are_neither_streamed_nor_mended),
         TEST(without_operations_at_any_moment_all_is_mended_in_the_end),
-        TEST(rows_of_so_many_answers_are_mended_at_once_and_the_rest_afterwards),
         TEST(a_node_is_not_busy_by_the_rows_that_it_is_given),
         TEST(who_turns_out_to_be_rebuilt_has_no_say_in_a_dispute),
-        TEST(a_comparison_finds_just_what_differs_whichever_answer_is_cut_and_whatever_was_before),
         TEST(the_own_disk_has_as_long_for_a_chunk_as_a_giver),
         TEST(a_dispute_about_rows_that_have_gone_meanwhile_is_settled),
         TEST(a_node_is_not_busy_by_the_rows_that_it_mends),

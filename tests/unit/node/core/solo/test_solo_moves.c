@@ -2,17 +2,18 @@
  * A node whose ranges move or that is rebuilt: what it still does for those it had, whom it asks
  * for those it lacks, and at which pace.
  */
-#include "node/core/task/repair/before_22/orders.h"
 #include "solo.h"
 
 #include "node/core/state.h"
+#include "tests/unit/node/core/support/given.h"
+#include "node/core/task/repair/scrub_pace.h"
 #include "solo_hindrance.h"
 #include "node/core/replica/compare.h"
 #include "node/core/task/repair/hint_replay.h"
 #include "proto/happening.h"
 #include "tests/unit/support/ring_cluster.h"
 #include "tests/sim/model/found.h"
-#include "node/core/task/streaming/givers.h"
+#include "node/core/task/repair/givers.h"
 #include "node/core/task/repair/mend.h"
 #include "node/core/machine/partition.h"
 #include "node/store/scan/summary.h"
@@ -243,21 +244,21 @@ static void rows_come_from_another_data_centre_only_where_nobody_here_has_them(v
     }
 }
 
-static void a_leap_ends_with_the_ring_and_what_it_passes_is_compared(void **state)
+static void a_leap_ends_with_the_ring_and_what_it_passes_is_left_to_repair(void **state)
 {
     (void)state;
     const struct cell cell = {.column = COLUMN_REGISTER_STATE, .timestamp = 1, .value = TEXT("s")};
     for (unsigned rows = 1; rows <= 8; rows++) {
         rebuilding_start(3, 1);
         solo.core->config.compare_rows_max = 2; /* a row each */
-        for (uint64_t piece = CHANGES_PIECES - rows; piece < CHANGES_PIECES; piece++) {
+        for (uint64_t piece = SEGMENTS - rows; piece < SEGMENTS; piece++) {
             const struct key_bytes key = row_key_encode(
-                &(struct row_key){.token = (piece << CHANGES_SHIFT) + 1, .table = TABLE_REGISTER});
+                &(struct row_key){.token = (piece << SEGMENT_SHIFT) + 1, .table = TABLE_REGISTER});
             batch_write(solo.core, EFFECT_MERGE, key_slice(&key), row_build(&solo.arena, &cell, 1));
         }
         solo_wait(solo.config.write_timeout_ms + 2 * SECOND_MS);
         assert_false(core_is_rebuilding(solo.core));
-        assert_int_equal(solo_counters().comparisons > 0, rows > 1);
+        assert_int_equal(solo.core->streaming.left.bits[SEGMENTS / 64 - 1] != 0, rows > 1);
     }
 }
 
@@ -342,14 +343,12 @@ static void streaming_waits_for_one_of_two_leaving_replicas_that_are_down(void *
 static void a_gain_waits_for_who_gives_the_range_up_unless_that_one_is_away(void **state)
 {
     (void)state;
-    struct changes all;
-    memset(&all, 0xff, sizeof all);
     ring_start(4, 3, "n3");
     solo_peer_is(3, false);
     solo_peer_is(PEER, false);
     assert_text(rebuild_measure(solo.core, true).awaited, "n1");
-    repair_given(solo.core, PEER, &all);
-    repair_given(solo.core, 2, &all);
+    replica_gives_all(solo.core, PEER);
+    replica_gives_all(solo.core, 2);
     assert_int_equal(rebuild_measure(solo.core, true).compared,
                      rebuild_measure(solo.core, true).total);
     solo_peer_is(3, true);
@@ -469,16 +468,24 @@ static void after_a_source_that_refuses_another_is_asked_and_who_is_not_heard_of
 
 /* ---- comparisons ---- */
 
+static const struct message *no_chunks_and_no_sums_from_some(const struct said *asked)
+{
+    const bool is_refused = asked->message.type == MESSAGE_COMPARE &&
+                            (asked->message.compare.wants_rows || (refusing >> asked->to & 1U));
+    return is_refused ? message_kept(MESSAGE(STATUS, .status.error = ERR_IO)) : peers_answer(asked);
+}
+
 static void a_node_with_which_nothing_can_be_compared_keeps_no_other_from_its_turn(void **state)
 {
     (void)state;
-    ring_start(3, 3, NULL);
-    solo.core->config.repair_pause_ms = 100;
-    solo.peers = some_refuse;
-    refusing = 1u << PEER;
-    order(0, 0);
-    solo_wait(3 * SECOND_MS);
-    assert_int_equal(repair_map_ordered(&solo.core->repair.map, 2), 0);
+    for (uint16_t node = PEER; node < 5; node++) {
+        rebuilding_start(5, 1);
+        solo.peers = no_chunks_and_no_sums_from_some;
+        refusing = 1u << node;
+        solo_wait(60 * SECOND_MS);
+        assert_false(core_is_rebuilding(solo.core));
+        assert_false(replica_has_given(solo.core, node, 0));
+    }
 }
 
 static void an_order_waits_only_for_who_has_some_of_it(void **state)
@@ -492,22 +499,14 @@ static void an_order_waits_only_for_who_has_some_of_it(void **state)
     assert_text(task_running(core_tasks(solo.core), TASK_REPAIR)->awaited, "n2");
 }
 
-static void what_is_written_during_its_comparison_stays_to_be_compared(void **state)
+static void nobody_can_guess_a_hash_key(void **state)
 {
     (void)state;
     ring_start(2, 2, NULL);
-    solo.core->config.repair_pause_ms = 100;
-    order(0, 0);
-    solo_wait(10);
-    changes_set(&solo.core->changes, 5);
-    solo_wait(2 * SECOND_MS);
-    assert_true(changes_has(&solo.core->changes, 5));
-
-    struct repair *repair = &solo.core->repair;
     const uint64_t key = repair_hash_key(solo.core);
-    repair->keys--;
+    solo.core->repair.keys--;
     solo.core->config.seed++;
-    assert_int_not_equal(repair_hash_key(solo.core), key); /* nobody can guess it */
+    assert_int_not_equal(repair_hash_key(solo.core), key);
 }
 
 static bool is_peer_busy;
@@ -526,40 +525,13 @@ static const struct message *a_mebibyte_was_looked_at(const struct said *asked)
     return answer;
 }
 
-static uint64_t next_answer_ms(void)
-{
-    answered_ms = 0;
-    for (unsigned i = 0; i < 2000 && answered_ms == 0; i++) {
-        solo_wait(10);
-    }
-    return answered_ms;
-}
-
-static uint64_t pause_behind_next_answer_ms(void)
-{
-    const uint64_t at_ms = next_answer_ms();
-    return repair_next_due_ms(solo.core) - at_ms;
-}
-
-static void comparisons_are_slow_just_while_either_is_busy_and_quick_while_they_are_waited_for(
-    void **state)
+static void a_catch_up_is_quick_and_yields_little_to_clients(void **state)
 {
     (void)state;
-    ring_start(3, 3, NULL);
-    solo.peers = a_mebibyte_was_looked_at;
-    order(0, 0);
-    is_peer_busy = true;
-    assert_int_equal(pause_behind_next_answer_ms(), 2 * SECOND_MS);
-    is_peer_busy = false;
-    assert_int_equal(pause_behind_next_answer_ms(), SECOND_MS);
-    congestion_set(solo.core, BACKGROUND_HALVINGS_MAX);
-    assert_int_equal(pause_behind_next_answer_ms(), 16 * SECOND_MS);
-
     rebuilding_start(3, 1);
-    solo.core->streaming.is_under_way = false;
-    solo.peers = a_mebibyte_was_looked_at;
-    const uint64_t first_ms = pause_behind_next_answer_ms();
-    assert_int_equal(first_ms + pause_behind_next_answer_ms(), 2 * SECOND_MS / 16);
+    assert_int_equal(scrub_rate(solo.core, LANE_CATCH_UP), 4 * MIB);
+    congestion_set(solo.core, BACKGROUND_HALVINGS_MAX);
+    assert_int_equal(scrub_rate(solo.core, LANE_CATCH_UP), MIB);
 }
 
 static void chunks_are_slow_just_while_somebody_is_busy(void **state)
@@ -784,7 +756,7 @@ int test_solo_moves(void)
         TEST(all_hints_go_of_each_that_has_left_and_none_of_another),
         TEST(a_former_replica_trims_no_log_by_what_devices_have_confirmed),
         TEST(rows_come_from_another_data_centre_only_where_nobody_here_has_them),
-        TEST(a_leap_ends_with_the_ring_and_what_it_passes_is_compared),
+        TEST(a_leap_ends_with_the_ring_and_what_it_passes_is_left_to_repair),
         TEST(others_fold_their_logs_anew_for_each_directory_and_each_step_of_a_change),
         TEST(enough_are_heard_of_its_own_data_centre_and_of_each_where_replicas_get_fewer),
         TEST(streaming_waits_for_one_of_two_leaving_replicas_that_are_down),
@@ -797,8 +769,8 @@ int test_solo_moves(void)
         TEST(after_a_source_that_refuses_another_is_asked_and_who_is_not_heard_of_is_waited_for),
         TEST(a_node_with_which_nothing_can_be_compared_keeps_no_other_from_its_turn),
         TEST(an_order_waits_only_for_who_has_some_of_it),
-        TEST(what_is_written_during_its_comparison_stays_to_be_compared),
-        TEST(comparisons_are_slow_just_while_either_is_busy_and_quick_while_they_are_waited_for),
+        TEST(nobody_can_guess_a_hash_key),
+        TEST(a_catch_up_is_quick_and_yields_little_to_clients),
         TEST(chunks_are_slow_just_while_somebody_is_busy),
         TEST(rows_are_mended_by_a_read_for_each_partition_and_table_of_as_many_as_it_can_name),
         TEST(rows_are_mended_among_those_who_are_there_and_behind_one_of_a_dropped_keyspace),

@@ -1,13 +1,13 @@
 /*
  * Work in the background: how long it waits, what it leaves to others, and where it goes on.
  */
-#include "node/core/task/repair/before_22/orders.h"
-#include "node/core/task/repair/before_22/rounds.h"
 #include "solo.h"
 
 #include "node/core/state.h"
+#include "tests/unit/node/core/support/given.h"
+#include "node/core/task/repair/scrub_report.h"
 #include "node/core/replica/compare.h"
-#include "node/core/task/streaming/givers.h"
+#include "node/core/task/repair/givers.h"
 #include "node/core/task/repair/mend.h"
 #include "node/core/task/streaming/transfer.h"
 #include "node/store/scan/summary.h"
@@ -16,7 +16,7 @@
 #include "solo_hindrance.h"
 #include "tests/sim/model/found.h"
 
-#define PIECE (UINT64_C(1) << CHANGES_SHIFT)
+#define PIECE (UINT64_C(1) << SEGMENT_SHIFT)
 
 static unsigned silent_type; /* of questions; 0: all are answered */
 
@@ -114,23 +114,20 @@ static void silence_or_a_failed_read_is_no_bad_answer_and_who_is_awaited_asks_ag
     void **state)
 {
     (void)state;
-    enum { NOBODY, OPERATOR, RING };
-    for (unsigned waits = NOBODY; waits <= RING; waits++) {
-        const bool is_rebuilding = waits == RING;
+    for (unsigned is_rebuilding = 0; is_rebuilding <= 1; is_rebuilding++) {
         ring_start(2, is_rebuilding);
         solo.core->streaming.is_under_way = false;
-        solo.core->config.repair_pause_ms = 20 * SECOND_MS;
+        solo.core->config.repair_pause_ms = 60 * SECOND_MS;
         silent_type = MESSAGE_COMPARE;
-        struct task *task = all_order();
-        assert_int_equal(next_sent_ms(MESSAGE_COMPARE) / 10,
-                         is_rebuilding ? solo.config.write_timeout_ms / 10 : 0);
-        task->is_aborted = waits != OPERATOR;
+        if (!is_rebuilding) {
+            all_order();
+        }
+        next_sent_ms(MESSAGE_COMPARE);
         solo_wait(solo.config.read_timeout_ms);
-        assert_int_equal(repair_next_due_ms(solo.core) - solo.now_ms,
-                         waits != NOBODY ? SECOND_MS : 20 * SECOND_MS);
+        assert_in_range(next_sent_ms(MESSAGE_COMPARE), 1, SECOND_MS + 10);
         solo.reads_fail = true;
         solo_wait(30 * SECOND_MS);
-        assert_true(solo_counters().comparisons > 1 && solo_counters().comparisons_refused == 0);
+        assert_true(solo_counters().comparisons > 4 && solo_counters().comparisons_refused == 0);
         silent_type = 0;
     }
 }
@@ -154,46 +151,24 @@ static void an_order_that_fails_says_why_and_has_waited_from_when_it_came(void *
     }
 }
 
-static void every_piece_is_due_for_its_age_within_a_week(void **state)
-{
-    (void)state;
-    ring_start(2, false);
-    all_order();
-    solo_wait(SECOND_MS);
-    solo_peer_is(PEER, false);
-    for (unsigned half = 1; half <= 2; half++) {
-        solo.now_ms += 7 * DAY_MS / 2;
-        solo_wait(1);
-        assert_int_equal(solo_counters().comparisons_held_up, half * CHANGES_PIECES / 2);
-    }
-}
-
-static void a_piece_that_is_written_to_is_repaired_through_a_round_by_a_later_one(void **state)
-{
-    (void)state;
-    ring_start(2, false);
-    const uint64_t first_ms = solo.unix_ms;
-    for (unsigned round = 0; round < 3; round++) {
-        all_order();
-        register_put(5);
-        solo_wait(round == 0 ? 100 : 2 * SECOND_MS);
-        assert_int_equal(core_repaired_through_ms(solo.core, 5, 5), round < 2 ? 0 : first_ms);
-    }
-}
-
 static void a_comparison_from_before_repair_began_anew_counts_for_nothing(void **state)
 {
     (void)state;
-    ring_start(2, false);
-    solo.peers = NULL;
-    all_order();
-    solo_wait(100);
-    const struct said *asked = solo_sent(MESSAGE_COMPARE);
-    repair_anew(solo.core);
-    solo_step(&(struct event){.type = EVENT_ANSWER,
-                              .answer = {asked->to, asked->request_id, peers_answer(asked)}});
-    solo_wait(SECOND_MS);
-    assert_int_equal(repair_left(solo.core), CHANGES_PIECES);
+    for (unsigned is_restarted = 0; is_restarted <= 1; is_restarted++) {
+        ring_start(2, true);
+        solo.core->streaming.is_under_way = false;
+        solo.peers = NULL;
+        next_sent_ms(MESSAGE_COMPARE);
+        const struct said *asked = solo_sent(MESSAGE_COMPARE);
+        if (is_restarted) {
+            catch_up_restart(solo.core);
+        }
+        solo_step(&(struct event){.type = EVENT_ANSWER,
+                                  .answer = {asked->to, asked->request_id, peers_answer(asked)}});
+        const uint64_t token = token_before_key(asked->message.compare.end);
+        assert_int_equal(replica_has_given(solo.core, PEER, token), !is_restarted);
+        solo.peers = peers_answer;
+    }
 }
 
 /* ---- streaming ---- */
@@ -217,8 +192,7 @@ static void a_chunk_that_comes_at_the_sixteenth_try_leaves_nothing_to_comparison
             assert_int_not_equal(solo_sent(MESSAGE_COMPARE)->message.compare.hash_key, key);
             key = solo_sent(MESSAGE_COMPARE)->message.compare.hash_key;
         }
-        assert_int_equal(streaming_has_passed(&solo.core->streaming, CHANGES_PIECES - 1),
-                         refusals == 16);
+        assert_int_equal(streaming_has_passed(&solo.core->streaming, SEGMENTS - 1), refusals == 16);
         solo.peers = peers_answer;
         solo_wait(2 * SECOND_MS);
         assert_true(!core_is_rebuilding(solo.core) &&
@@ -234,7 +208,8 @@ static void of_many_givers_just_the_one_that_was_away_is_still_to_be_compared_wi
     solo_peer_is(away, false);
     solo_wait(solo.config.write_timeout_ms + SECOND_MS);
     assert_true(!core_is_rebuilding(solo.core) && solo_counters().comparisons == 0);
-    assert_int_equal(repair_map_due(&solo.core->repair.map, away), CHANGES_PIECES);
+    assert_false(replica_has_given(solo.core, away, 0));
+    assert_true(replica_has_given(solo.core, away + 1, 0));
 }
 
 static void what_is_streamed_before_the_ring_has_settled_is_compared_and_nothing_behind_it(
@@ -273,20 +248,18 @@ static void while_it_leaps_one_chunk_is_under_way_also_behind_one_that_was_empty
 static void a_rebuild_misses_nobody_who_has_given_and_shows_what_is_compared_as_done(void **state)
 {
     (void)state;
-    struct changes all;
-    memset(&all, 0xff, sizeof all);
     ring_start(5, true);
     core_streaming_hold(solo.core);
     silent_type = MESSAGE_LOGS_READ;
     solo_wait(1);
-    repair_given(solo.core, 4, &all);
+    replica_gives_all(solo.core, 4);
     solo_peer_is(4, false);
     solo_peer_is(PEER, false);
     assert_text(rebuild_measure(solo.core, false).awaited, "");
     solo_peer_is(2, false);
     assert_text(rebuild_measure(solo.core, false).awaited, "n2");
-    repair_given(solo.core, PEER, &all);
-    repair_given(solo.core, 2, &all);
+    replica_gives_all(solo.core, PEER);
+    replica_gives_all(solo.core, 2);
     solo_wait(SECOND_MS);
     const struct task *task = task_running(core_tasks(solo.core), TASK_REBUILD);
     assert_true(task->total > 0 && task->done == task->total);
@@ -539,8 +512,8 @@ static void the_peer_with_the_first_handle_gives_and_is_waited_for_like_any_othe
     solo_peer_is(0, false);
     const struct task *task = all_order();
     solo_wait(SECOND_MS);
-    assert_true(task->total == CHANGES_PIECES &&
-                solo_counters().comparisons_held_up == CHANGES_PIECES);
+    assert_true(task->total == segments_held(solo.core) &&
+                solo_counters().comparisons_held_up == segments_held(solo.core));
     assert_text(task->awaited, "n0");
 }
 
@@ -600,40 +573,12 @@ static void a_rebuilt_node_may_have_promised_whatever_clock_it_has_heard(void **
                     ->vote.promised > heard);
 }
 
-static void all_pieces_are_repaired_through_a_new_begin_and_none_after_a_wrong_clock(void **state)
-{
-    (void)state;
-    ring_start(2, false);
-    const uint64_t begun_ms = solo.unix_ms;
-    repair_anew(solo.core);
-    solo_wait(SECOND_MS);
-    assert_int_equal(core_repaired_through_ms(solo.core, 0, UINT64_MAX), begun_ms);
-    solo_step(&(struct event){.type = EVENT_CLOCK});
-    solo_wait(1);
-    assert_int_equal(core_repaired_through_ms(solo.core, UINT64_MAX, UINT64_MAX), 0);
-}
-
 static void an_order_from_a_token_around_to_the_one_before_is_of_all_pieces(void **state)
 {
     (void)state;
     ring_start(2, false);
     solo_step(&(struct event){.type = EVENT_REPAIR, .repair = {.after = 9, .up_to = 8}});
-    assert_int_equal(repair_map_ordered(&solo.core->repair.map, PEER), CHANGES_PIECES);
-}
-
-static void what_is_written_into_the_last_piece_of_a_comparison_waits_for_its_end(void **state)
-{
-    (void)state;
-    ring_start(2, false);
-    solo.core->config.repair_pause_ms = 100;
-    solo_wait(2 * SECOND_MS);
-    silent_type = MESSAGE_COMPARE;
-    for (unsigned i = 0; i < 2; i++) {
-        register_put(5);
-        solo_wait(SECOND_MS);
-        assert_int_equal(solo_counters().comparisons_left, 1);
-    }
-    silent_type = 0;
+    assert_int_equal(scrub_order_backlog(solo.core).left, segments_held(solo.core));
 }
 
 static void a_range_takes_its_share_of_a_long_round_of_looking_for_garbage(void **state)
@@ -707,37 +652,6 @@ static void middle_start(bool is_rebuilding)
     solo_start();
 }
 
-static void either_peer_holds_up_the_rounds_of_the_first_and_the_last_piece(void **state)
-{
-    (void)state;
-    for (uint16_t away = 0; away <= 2; away += 2) {
-        struct changes busy;
-        middle_start(false);
-        struct repair_map *map = &solo.core->repair.map;
-        const uint64_t first_ms = solo.unix_ms;
-        all_order();
-        solo_wait(SECOND_MS);
-        solo_peer_is(away, false);
-        all_order();
-        solo_wait(SECOND_MS);
-        assert_true(repair_map_through_ms(map, 0, 0) == first_ms &&
-                    repair_map_through_ms(map, CHANGES_PIECES - 1, 0) == first_ms);
-        solo_peer_is(away, true);
-        repair_map_under_way(map, &solo.core->cluster, &busy);
-        assert_true(changes_has(&busy, 0) && changes_has(&busy, CHANGES_PIECES - 1));
-        repair_map_order_drop(map);
-        assert_true(map->rounds[0].begun_s == 0 && map->rounds[CHANGES_PIECES - 1].begun_s == 0);
-        repair_map_order_tables(map, NULL, 1);
-        assert_int_equal(repair_map_ordered(map, away), CHANGES_PIECES);
-        repair_anew(solo.core);
-        assert_false(changes_has(&map->peers[away].compared, 0));
-    }
-    ring_start(2, false);
-    solo.config.self = 1;
-    solo_start();
-    assert_int_equal(core_repaired_through_ms(solo.core, 0, 0), 0);
-}
-
 static void a_giver_at_any_position_that_misses_one_range_has_not_given(void **state)
 {
     (void)state;
@@ -750,7 +664,8 @@ static void a_giver_at_any_position_that_misses_one_range_has_not_given(void **s
         while (solo.core->streaming.is_under_way) {
             solo_wait(1);
         }
-        assert_int_equal(repair_map_due(&solo.core->repair.map, away), CHANGES_PIECES);
+        assert_false(replica_has_given(solo.core, away, UINT64_MAX / 4 * 3));
+        assert_true(replica_has_given(solo.core, 2 - away, UINT64_MAX / 4 * 3));
     }
 }
 
@@ -779,8 +694,6 @@ int test_solo_pace(void)
         TEST(no_work_in_the_background_takes_the_operations_that_are_kept_for_replicas),
         TEST(silence_or_a_failed_read_is_no_bad_answer_and_who_is_awaited_asks_again_soon),
         TEST(an_order_that_fails_says_why_and_has_waited_from_when_it_came),
-        TEST(every_piece_is_due_for_its_age_within_a_week),
-        TEST(a_piece_that_is_written_to_is_repaired_through_a_round_by_a_later_one),
         TEST(a_comparison_from_before_repair_began_anew_counts_for_nothing),
         TEST(a_chunk_that_comes_at_the_sixteenth_try_leaves_nothing_to_comparisons),
         TEST(of_many_givers_just_the_one_that_was_away_is_still_to_be_compared_with),
@@ -802,12 +715,9 @@ int test_solo_pace(void)
         TEST(a_giver_that_lives_is_not_missed_and_streams_when_it_is_connected),
         TEST(a_rebuild_that_was_over_before_a_start_ends_with_it),
         TEST(a_rebuilt_node_may_have_promised_whatever_clock_it_has_heard),
-        TEST(all_pieces_are_repaired_through_a_new_begin_and_none_after_a_wrong_clock),
         TEST(an_order_from_a_token_around_to_the_one_before_is_of_all_pieces),
-        TEST(what_is_written_into_the_last_piece_of_a_comparison_waits_for_its_end),
         TEST(a_range_takes_its_share_of_a_long_round_of_looking_for_garbage),
         TEST(long_logs_are_taken_in_parts_and_each_event_once),
-        TEST(either_peer_holds_up_the_rounds_of_the_first_and_the_last_piece),
         TEST(a_giver_at_any_position_that_misses_one_range_has_not_given),
         TEST(who_parts_is_missed_by_the_last_peer_too_and_who_stays_gains_at_the_first_position),
     };

@@ -2,13 +2,14 @@
  * Comparing with peers, and being rebuilt from them: when a node asks what, what it makes of
  * answers that are none, and what its task shows. The peers have one store between them.
  */
-#include "node/core/task/repair/before_22/orders.h"
 #include "solo.h"
 
 #include "node/core/machine/keyspace_tokens.h"
 #include "node/core/replica/compare.h"
 #include "node/core/state.h"
-#include "node/core/task/streaming/givers.h"
+#include "tests/unit/node/core/support/given.h"
+#include "node/core/task/repair/scrub_report.h"
+#include "node/core/task/repair/givers.h"
 #include "node/store/scan/summary.h"
 #include "proto/happening.h"
 #include "tests/unit/support/ring_cluster.h"
@@ -131,17 +132,15 @@ static void rows_put(struct engine *engine, unsigned count, size_t bytes)
 
 static uint64_t piece_first(uint64_t piece)
 {
-    return piece << CHANGES_SHIFT;
+    return piece << SEGMENT_SHIFT;
 }
 
-/* Of the ring, and how many of them end within a piece. */
-static unsigned ranges_count(unsigned *out_within)
+static unsigned ranges_count(void)
 {
-    unsigned count = *out_within = 0;
+    unsigned count = 0;
     uint64_t last = UINT64_MAX;
     do {
         last = placement_range_at(solo.topology, last + 1).up_to;
-        *out_within += piece_of(last) == piece_of(last + 1) ? 1 : 0;
         count++;
     } while (last != UINT64_MAX);
     return count;
@@ -159,6 +158,13 @@ static bool is_about(const struct question *question, uint64_t token)
 
 /* ---- comparisons ---- */
 
+static void catch_up_start(void)
+{
+    solo.config.is_rebuilding = true;
+    solo_start();
+    solo.core->streaming.is_under_way = false;
+}
+
 static const struct task *all_order(void)
 {
     solo_step(&(struct event){.type = EVENT_REPAIR});
@@ -174,52 +180,25 @@ static void each_comparison_has_a_key_of_its_own_and_says_what_is_over(void **st
     solo_wait(SECOND_MS);
     assert_int_equal(task->state, TASK_DONE);
     assert_int_not_equal(peers.questions[0].compare.hash_key, peers.questions[1].compare.hash_key);
-    assert_int_equal(peers.questions[0].compare.lost, 0);
+    assert_false(fold_for_is_of_lost(peers.questions[0].compare.lost));
 }
 
-static void questions_keep_to_the_rate_and_to_a_part_of_it_where_the_other_is_busy(void **state)
+/* The workers share one rate, and a catch-up's sums may take sixteen times repair_rate. */
+static void a_catch_up_keeps_to_its_rate(void **state)
 {
     (void)state;
-    static const struct {
-        uint32_t bytes;
-        bool is_busy;
-        uint64_t pause_ms;
-    } cases[] = {
-        {RATE / 2, false, 500},
-        {RATE / 2, true, 1000},
-        {ROW_MAX_BYTES + COMPARE_BYTES_MAX, false, 1000}, /* more than one answer can be about */
-    };
-    for (size_t i = 0; i < COUNT_OF(cases); i++) {
+    for (uint32_t is_exaggerated = 0; is_exaggerated <= 1; is_exaggerated++) {
+        const uint32_t most =
+            ROW_MAX_BYTES + COMPARE_BYTES_MAX; /* that one response can be about */
         ring_open(2);
-        solo_start();
-        peers.claimed_bytes = cases[i].bytes;
-        peers.is_busy = cases[i].is_busy;
-        all_order();
-        solo_wait(20 * SECOND_MS);
-        assert_true(peers.count >= 3);
-        for (unsigned k = 1; k < 3; k++) {
-            assert_in_range(peers.questions[k].at_ms - peers.questions[k - 1].at_ms,
-                            cases[i].pause_ms, cases[i].pause_ms + 3);
-        }
-    }
-}
-
-static void a_round_that_is_a_week_old_no_longer_yields(void **state)
-{
-    (void)state;
-    for (unsigned days = 6; days <= 8; days += 2) {
-        ring_open(2);
-        solo_start();
-        peers.claimed_bytes = RATE / 2;
-        peers.is_busy = true;
-        all_order();
-        solo_wait(SECOND_MS);
-        solo.now_ms += days * DAY_MS;
-        solo.unix_ms += days * DAY_MS;
-        solo_wait(20 * SECOND_MS);
-        const uint64_t pause_ms = days < 7 ? 1000 : 500;
-        assert_in_range(peers.questions[2].at_ms - peers.questions[1].at_ms, pause_ms,
-                        pause_ms + 3);
+        solo.config.repair_bytes_per_s = most / 16;
+        solo.config.compare_rows_max = 1;
+        rows_put(solo.engine, 30, 1);
+        rows_put(peers.engine, 30, 1);
+        peers.claimed_bytes = is_exaggerated ? UINT32_MAX : most;
+        catch_up_start();
+        solo_wait(solo.config.write_timeout_ms + 20 * SECOND_MS);
+        assert_in_range(peers.count, 18, 20 + SCRUB_WORKERS + 1);
     }
 }
 
@@ -227,11 +206,12 @@ static void rows_that_are_mended_count_against_the_rate_and_show_in_the_task(voi
 {
     (void)state;
     ring_open(2);
+    solo.config.repair_bytes_per_s = RATE / 64; /* an order has 64 times as much */
     rows_put(solo.engine, 1, RATE / 4);
     solo_start();
     const struct task *task = all_order();
-    /* It is summed up, listed, and read from two. */
-    solo_wait(SECOND_MS - 50);
+    /* It is summed up, then listed. */
+    solo_wait(SECOND_MS / 2 - 50);
     assert_int_equal(task->state, TASK_RUNNING);
     solo_wait(2 * SECOND_MS);
     assert_int_equal(task->state, TASK_DONE);
@@ -272,27 +252,8 @@ static void what_is_no_answer_is_counted_and_after_any_failure_there_is_a_pause(
         said_instead = cases[i].answer;
         all_order();
         solo_wait(SECOND_MS - 1);
-        assert_int_equal(peers.count, 1);
-        assert_int_equal(solo_counters().comparisons_refused, cases[i].counted);
-    }
-}
-
-static const struct message *reads_find_the_same(const struct said *asked)
-{
-    return asked->message.type == MESSAGE_READ ? peers_alike(asked) : peers_answer(asked);
-}
-
-static void a_range_in_which_too_many_differences_are_none_is_left_for_later(void **state)
-{
-    (void)state;
-    for (unsigned made_up = 64; made_up <= 65; made_up++) {
-        ring_open(2);
-        solo.peers = reads_find_the_same;
-        rows_put(peers.engine, made_up, 1);
-        solo_start();
-        const struct task *task = all_order();
-        solo_wait(SECOND_MS);
-        assert_int_equal(task->state, made_up == 64 ? TASK_DONE : TASK_RUNNING);
+        assert_int_equal(peers.count, SCRUB_WORKERS);
+        assert_int_equal(solo_counters().comparisons_refused, SCRUB_WORKERS * cases[i].counted);
     }
 }
 
@@ -334,85 +295,34 @@ static unsigned questions_about(uint64_t token)
     return count;
 }
 
-/* Into the ring's first range. Its token. */
-static uint64_t something_is_written(void)
-{
-    for (unsigned nth = 0;; nth++) {
-        const struct id id = id_placed(PARTITION_CONVERSATION, true, nth);
-        const uint64_t token = token_of_partition(PARTITION_CONVERSATION, &id);
-        if (token > piece_first(100) && token < UINT64_MAX / 3) {
-            assert_peer_asked(message_write_of(id, id_at(solo.unix_ms, "ann"), "hello"),
-                              COLUMBA_OK);
-            return token;
-        }
-    }
-}
-
-static void what_was_written_is_compared_once_and_the_rest_by_its_age(void **state)
-{
-    (void)state;
-    ring_open(2);
-    solo.peers = peers_alike;
-    solo_start();
-    all_order();
-    solo_wait(SECOND_MS);
-    const uint64_t before = solo_counters().comparisons;
-    something_is_written();
-    /* A week for all pieces: four in this time. */
-    solo_wait(11 * 60 * SECOND_MS);
-    assert_int_equal(solo_counters().comparisons - before, 1 + 4);
-}
-
-static void what_is_being_compared_is_done_with_before_it_is_due_again(void **state)
-{
-    (void)state;
-    ring_open(2);
-    solo.config.repair_pause_ms = SECOND_MS;
-    peers.twist = silence;
-    solo_start();
-    all_order();
-    solo_wait(100);
-    const uint64_t left = solo_counters().comparisons_left;
-    assert_int_equal(questions_about(something_is_written()), 1);
-    solo_wait(2 * SECOND_MS);
-    assert_int_equal(solo_counters().comparisons_left, left);
-}
-
-static void a_node_that_comes_back_is_compared_with_at_once_and_no_other_news_hurries(void **state)
+static void a_catch_up_goes_on_without_a_replica_and_then_asks_only_that_one_at_once(void **state)
 {
     (void)state;
     ring_open(3);
-    solo_start();
+    catch_up_start();
     solo_peer_is(THIRD, false);
-    all_order();
-    solo_wait(SECOND_MS);
-    uint64_t due_ms = repair_next_due_ms(solo.core);
-    solo_peer_is(THIRD, false);
-    solo_peer_is(PEER, false);
-    solo_peer_is(PEER, true);
-    assert_int_equal(repair_next_due_ms(solo.core), due_ms);
-
+    solo_wait(solo.config.write_timeout_ms + 1500);
+    assert_true(replica_has_given(solo.core, PEER, UINT64_MAX / 2) &&
+                core_is_rebuilding(solo.core));
     peers.count = 0;
-    peers.claimed_bytes = RATE;
     solo_peer_is(THIRD, true);
-    solo_wait(10);
-    assert_int_equal(peers.count, 1);
-    due_ms = repair_next_due_ms(solo.core);
-    solo_peer_is(THIRD, false);
-    solo_peer_is(THIRD, true);
-    assert_int_equal(repair_next_due_ms(solo.core), due_ms);
+    solo_wait(50);
+    assert_true(replica_has_given(solo.core, THIRD, UINT64_MAX / 2));
+    for (unsigned i = 0; i < peers.count; i++) {
+        assert_int_equal(peers.questions[i].to, THIRD);
+    }
 }
 
 static void who_says_that_it_is_being_rebuilt_is_no_giver(void **state)
 {
     (void)state;
     ring_open(2);
-    solo_start();
+    catch_up_start();
     const struct replica_set *replicas = placement_replicas(solo.topology, 0);
     assert_int_not_equal(givers_of(solo.core, replicas).whole, 0);
     peers.rebuilding = PEER;
-    all_order();
-    solo_wait(SECOND_MS);
+    solo.core->logs_take.is_done = true;
+    solo_wait(solo.config.write_timeout_ms + SECOND_MS);
     assert_int_equal(givers_of(solo.core, replicas).whole, 0);
 }
 
@@ -438,9 +348,6 @@ static void nothing_is_repaired_through_a_time_by_a_wrong_clock(void **state)
     solo.unix_ms -= DAY_MS;
     clock_is(true);
     assert_int_equal(task->state, TASK_DONE);
-    assert_int_equal(core_repaired_through_ms(solo.core, 0, 1), 0);
-    all_order();
-    solo_wait(SECOND_MS);
     assert_in_range(core_repaired_through_ms(solo.core, 0, 1), 1, solo.unix_ms);
 }
 
@@ -457,12 +364,12 @@ static void an_order_says_whom_it_waits_for_and_gives_up_on_it(void **state)
     assert_text(task->awaited, "n2");
     solo_wait(2 * SECOND_MS);
     assert_int_equal(task->state, TASK_RUNNING);
-    assert_int_equal(task->total, 2 * CHANGES_PIECES);
-    assert_int_equal(task->done, CHANGES_PIECES);
+    assert_int_equal(task->total, 2 * segments_held(solo.core));
+    assert_int_equal(task->done, segments_held(solo.core));
     solo_wait(10 * SECOND_MS);
     assert_int_equal(task->state, TASK_FAILED);
     assert_int_equal(task->error, ERR_UNAVAILABLE);
-    assert_int_equal(repair_map_ordered(&solo.core->repair.map, THIRD), 0);
+    assert_int_equal(scrub_order_backlog(solo.core).left, 0);
 }
 
 static void an_order_of_one_token_is_of_one_piece_and_after_a_start_of_all(void **state)
@@ -472,13 +379,13 @@ static void an_order_of_one_token_is_of_one_piece_and_after_a_start_of_all(void 
     peers.twist = silence;
     solo_start();
     solo_step(&(struct event){.type = EVENT_REPAIR, .repair = {.after = 41, .up_to = 42}});
-    assert_int_equal(repair_map_ordered(&solo.core->repair.map, PEER), 1);
+    assert_int_equal(scrub_order_backlog(solo.core).left, 1);
     solo_wait(10);
     solo_start();
     const struct task *task = task_running(core_tasks(solo.core), TASK_REPAIR);
     solo_wait(2 * SECOND_MS);
     assert_int_equal(task->state, TASK_RUNNING);
-    assert_int_equal(task->total, CHANGES_PIECES);
+    assert_int_equal(task->total, segments_held(solo.core));
 }
 
 /* ---- being rebuilt ---- */
@@ -521,9 +428,7 @@ static void a_rebuild_waits_for_who_is_needed_and_says_what_it_has_brought(void 
     assert_true(core_is_rebuilding(solo.core));
     assert_false(task->is_aborted);
     assert_text(task->awaited, "n2");
-    unsigned within;
-    ranges_count(&within);
-    assert_int_equal(task->total, CHANGES_PIECES + within);
+    assert_int_equal(task->total, segments_held(solo.core));
     assert_int_equal(task->found, 5);
     assert_int_equal(task->mended, 5);
     solo_peer_is(THIRD, true);
@@ -556,7 +461,7 @@ static void what_all_have_vouched_for_is_not_compared_before_a_pause(void **stat
     ring_open(3);
     rebuilding_start();
     assert_false(streaming_has_passed(&solo.core->streaming, 0));
-    solo_wait(solo.config.repair_pause_ms + solo.config.write_timeout_ms - 10);
+    solo_wait(solo.config.repair_pause_ms - 10);
     assert_false(core_is_rebuilding(solo.core));
     assert_int_equal(solo_counters().comparisons, 0);
     assert_true(streaming_has_passed(&(struct streaming){.is_under_way = false}, 0));
@@ -641,7 +546,7 @@ static void a_chunk_with_a_row_that_is_none_is_left_to_comparisons_and_no_other(
     solo_wait(solo.config.write_timeout_ms + 100);
     const unsigned streaming = 2 * chunks_asked(); /* the source, and the other one */
     assert_true(peers.count > streaming);
-    assert_true(first_of(&peers.questions[streaming]) >= piece_first(piece_of(UINT64_MAX / 3)));
+    assert_true(first_of(&peers.questions[streaming]) >= piece_first(segment_of(UINT64_MAX / 3)));
     assert_true(questions_about(last) > 2);
 }
 
@@ -660,8 +565,7 @@ static void after_a_failure_comes_a_pause_and_only_those_in_a_row_end_the_stream
     peers.twist = most_are_refused;
     rebuilding_start();
     solo_wait(30 * SECOND_MS);
-    unsigned within;
-    assert_int_equal(chunks_asked(), ranges_count(&within) * 10);
+    assert_int_equal(chunks_asked(), ranges_count() * 10);
     assert_in_range(chunk_question(1)->at_ms - chunk_question(0)->at_ms, 200, 300);
     assert_int_equal(solo_counters().comparisons_refused, 0);
 }
@@ -779,53 +683,6 @@ static void whatever_allocation_fails_rows_have_come_or_are_left_to_comparisons(
     }
 }
 
-static void the_first_round_begins_within_the_ring_and_still_covers_all_of_it(void **state)
-{
-    (void)state;
-    ring_open(3);
-    solo.config.rounds_first_token = piece_first(3000) + 5;
-    solo_start();
-    solo_wait(solo.config.repair_pause_ms + 5 * SECOND_MS);
-    assert_int_equal(first_of(&peers.questions[0]), piece_first(3000));
-    for (uint64_t piece = 0; piece < CHANGES_PIECES; piece++) {
-        assert_int_equal(questions_about(piece_first(piece)), 2);
-    }
-    for (unsigned i = 0; i < peers.count; i++) {
-        assert_int_equal(peers.questions[i].to == peers.questions[0].to, i < peers.count / 2);
-    }
-}
-
-static void repair_yields_to_clients_and_less_if_it_is_ordered_or_late(void **state)
-{
-    (void)state;
-    static const struct {
-        unsigned delayed_windows;
-        bool is_ordered;
-        unsigned round_hours;
-        uint64_t pause_ms;
-    } cases[] = {{0, false, 0, 125},
-                 {1, false, 0, 250},
-                 {5, false, 5, 4000},
-                 {6, false, 7, 2000},
-                 {6, true, 0, 2000}};
-    for (size_t i = 0; i < COUNT_OF(cases); i++) {
-        ring_open(2);
-        solo.config.repair_pause_ms = 3 * SECOND_MS;
-        peers.claimed_bytes = RATE / 8;
-        solo_start();
-        for (unsigned tenth = 0; tenth < 80; tenth++) {
-            solo.unix_ms += tenth == 20 ? cases[i].round_hours * DAY_MS / 24 : 0;
-            if (tenth == 25 && cases[i].is_ordered) {
-                all_order();
-            }
-            congestion_set(solo.core, cases[i].delayed_windows);
-            solo_wait(SECOND_MS / 10);
-        }
-        assert_in_range(peers.questions[1].at_ms - peers.questions[0].at_ms, cases[i].pause_ms,
-                        cases[i].pause_ms + 3);
-    }
-}
-
 static void rounds_begin_within_a_named_keyspace_as_often_as_within_the_default(void **state)
 {
     (void)state;
@@ -844,19 +701,13 @@ int test_solo_repair(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(rounds_begin_within_a_named_keyspace_as_often_as_within_the_default),
-        TEST(repair_yields_to_clients_and_less_if_it_is_ordered_or_late),
-        TEST(the_first_round_begins_within_the_ring_and_still_covers_all_of_it),
         TEST(each_comparison_has_a_key_of_its_own_and_says_what_is_over),
-        TEST(questions_keep_to_the_rate_and_to_a_part_of_it_where_the_other_is_busy),
-        TEST(a_round_that_is_a_week_old_no_longer_yields),
+        TEST(a_catch_up_keeps_to_its_rate),
         TEST(rows_that_are_mended_count_against_the_rate_and_show_in_the_task),
         TEST(what_is_no_answer_is_counted_and_after_any_failure_there_is_a_pause),
-        TEST(a_range_in_which_too_many_differences_are_none_is_left_for_later),
         TEST(a_key_that_is_none_is_counted),
         TEST(whatever_allocation_fails_all_is_compared_in_the_end),
-        TEST(what_was_written_is_compared_once_and_the_rest_by_its_age),
-        TEST(what_is_being_compared_is_done_with_before_it_is_due_again),
-        TEST(a_node_that_comes_back_is_compared_with_at_once_and_no_other_news_hurries),
+        TEST(a_catch_up_goes_on_without_a_replica_and_then_asks_only_that_one_at_once),
         TEST(who_says_that_it_is_being_rebuilt_is_no_giver),
         TEST(nothing_is_repaired_through_a_time_by_a_wrong_clock),
         TEST(an_order_says_whom_it_waits_for_and_gives_up_on_it),

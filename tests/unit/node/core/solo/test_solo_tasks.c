@@ -2,12 +2,13 @@
  * What a node does by itself for long: it looks for garbage, clears what is not its own, gains
  * ranges, takes users' logs, and shows that as tasks. The peers have just the rows that it has.
  */
-#include "node/core/task/repair/before_22/orders.h"
 #include "solo.h"
 
 #include "node/core/replica/compare.h"
 #include "node/core/state.h"
-#include "node/core/task/streaming/givers.h"
+#include "node/core/task/repair/scrub_report.h"
+#include "node/core/task/repair/scrub_state.h"
+#include "node/core/task/repair/givers.h"
 #include "proto/happening.h"
 #include "proto/wide.h"
 #include "tests/unit/support/ring_cluster.h"
@@ -202,6 +203,7 @@ static void all_replicas_are_told_what_goes_when_all_can_be_reached(void **state
         assert_int_equal(solo_counters().garbage + solo_sent_count(MESSAGE_COLLECT), 0);
         solo.peers = NULL;
         solo_peer_is(PEER, true);
+        solo.core->repair.scrub->peers[PEER].is_confirmed = true; /* as by its note */
         for (unsigned k = 0; k < 1000 && solo_sent(MESSAGE_COLLECT) == NULL; k++) {
             solo_wait(100);
         }
@@ -562,12 +564,12 @@ static void orders_add_up_and_can_be_stopped_also_while_nothing_is_compared(void
         solo_peer_is(PEER, false);
         solo_peer_is(THIRD, false);
         for (uint64_t piece = 1; piece <= 2; piece++) {
-            const uint64_t first = piece << CHANGES_SHIFT;
+            const uint64_t first = piece << SEGMENT_SHIFT;
             solo_step(&(struct event){.type = EVENT_REPAIR, .repair = {first - 1, first, 0}});
         }
         solo_wait(SECOND_MS);
         assert_int_equal(core_tasks(solo.core)->running, 1);
-        assert_int_equal(solo_counters().comparisons_held_up, 2 * CHANGES_PIECES);
+        assert_int_equal(scrub_order_backlog(solo.core).held_up, 2 * 2);
         clock_is(is_right);
         task_running(core_tasks(solo.core), TASK_REPAIR)->is_aborted = true;
         solo_wait(2 * SECOND_MS);
@@ -641,7 +643,7 @@ static void where_no_more_tasks_can_be_shown_the_work_is_done_all_the_same(void 
     while (task_begin(core_tasks(solo.core), TASK_COMPACT, solo.unix_ms) != NULL) {
     }
     all_order();
-    solo_wait(SECOND_MS);
+    solo_wait(solo.config.repair_pause_ms + 2 * SECOND_MS);
     assert_true(solo_counters().comparisons > 0 && solo_counters().comparisons_left == 0);
     rows_put(UINT64_MAX, 1);
     solo.config.is_rebuilding = true;
@@ -655,12 +657,12 @@ static void where_no_more_tasks_can_be_shown_the_work_is_done_all_the_same(void 
 static void an_order_may_go_around_the_ring_and_waits_for_who_is_slow(void **state)
 {
     (void)state;
-    const uint64_t piece = UINT64_C(1) << CHANGES_SHIFT;
+    const uint64_t piece = UINT64_C(1) << SEGMENT_SHIFT;
     ring_open(2, 2);
     solo.peers = NULL;
     solo_start();
     solo_step(&(struct event){.type = EVENT_REPAIR, .repair = {UINT64_MAX - piece, 2 * piece, 0}});
-    assert_int_equal(repair_map_ordered(&solo.core->repair.map, PEER), 1 + 3);
+    assert_int_equal(scrub_order_backlog(solo.core).left, 3); /* the last segment is unused */
     solo_wait(20 * SECOND_MS);
     solo_step(&(struct event){.type = EVENT_PEER, .peer = {.node = PEER, .alive = true}});
     solo_wait(9 * SECOND_MS);

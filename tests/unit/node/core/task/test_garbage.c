@@ -11,7 +11,7 @@
 
 #include "base/id.h"
 #include "node/core/coordinator/hints.h"
-#include "node/core/task/repair/repair.h"
+#include "node/core/task/repair/scrub_state.h"
 #include "node/core/replica/collect.h"
 #include "node/core/state.h"
 #include "node/store/engine/engine.h"
@@ -526,10 +526,13 @@ static void a_late_hint_brings_no_removed_row_back(void **state)
     assert_int_equal(counters.hints, 0);
 }
 
-static void comparisons_begin_at(uint64_t now_ms)
+static void comparisons_stop(bool are_stopped)
 {
     for (uint16_t i = 0; i < RACE_NODES; i++) {
-        race_core(world, i)->repair.from_ms = now_ms;
+        for (unsigned lane = 0; lane < SCRUB_LANES; lane++) {
+            race_core(world, i)->repair.scrub->lanes[lane].pacer =
+                pacer_at(are_stopped ? UINT64_MAX / 4000 : 0);
+        }
     }
 }
 
@@ -540,12 +543,12 @@ static void a_removal_stays_until_all_were_compared(void **state)
     hints_are_held(true);
     row_write("removed", &(struct wide_column){.kind = WIDE_LAST, .name = slice_of_text("x")}, 0);
     hours_pass(1);
-    comparisons_begin_at(UINT64_MAX);
+    comparisons_stop(true);
     race_gossip(world, 0, 1, false);
     row_write("removed", NULL, 0);
     race_gossip(world, 0, 1, true);
     days_pass(61);
-    comparisons_begin_at(0);
+    comparisons_stop(false);
     days_pass(1);
     for (uint16_t i = 0; i < RACE_NODES; i++) {
         assert_int_equal(rows_count(i, wide_count), 0);
@@ -604,7 +607,7 @@ static void rounds_prepare(void)
         race_core(world, i)->config.garbage_round_ms = race_core(world, i)->garbage.due_ms = 0;
     }
     days_pass(31);
-    comparisons_begin_at(UINT64_MAX);
+    comparisons_stop(true);
     for (uint16_t i = 0; i < RACE_NODES; i++) {
         race_core(world, i)->config.garbage_round_ms = ROUND_MS;
     }

@@ -13,7 +13,8 @@
 #include "node/core/replica/log/log_rows.h"
 #include "node/core/replica/log/user_log.h"
 #include "node/core/state.h"
-#include "node/core/task/streaming/givers.h"
+#include "tests/unit/node/core/support/given.h"
+#include "node/core/task/repair/givers.h"
 #include "node/core/task/repair/mend.h"
 #include "node/store/engine/engine.h"
 #include "node/store/row/key.h"
@@ -67,12 +68,6 @@ static int destroy_core(void **state)
     return 0;
 }
 
-static void compared_with(uint16_t node)
-{
-    struct changes *compared = &core->repair.map.peers[node].compared;
-    memset(compared, 0xff, sizeof *compared);
-}
-
 static bool is_rebuilt(void)
 {
     core_now(core, core->now_ms + 1000, core->now_ms + 1000);
@@ -84,10 +79,10 @@ static bool is_rebuilt(void)
 static void three_of_the_four_others_are_enough(void **state)
 {
     (void)state;
-    compared_with(1);
-    compared_with(2);
+    replica_gives_all(core, 1);
+    replica_gives_all(core, 2);
     assert_false(is_rebuilt());
-    compared_with(3);
+    replica_gives_all(core, 3);
     assert_true(is_rebuilt());
 }
 
@@ -95,12 +90,12 @@ static void three_of_the_four_others_are_enough(void **state)
 static void who_lost_its_data_as_well_is_none_of_them(void **state)
 {
     (void)state;
-    core->repair.map.peers[1].was_rebuilding = true;
-    compared_with(1);
-    compared_with(2);
-    compared_with(3);
+    core->repair.scrub->peers[1].was_rebuilding = true;
+    replica_gives_all(core, 1);
+    replica_gives_all(core, 2);
+    replica_gives_all(core, 3);
     assert_false(is_rebuilt());
-    compared_with(4);
+    replica_gives_all(core, 4);
     assert_true(is_rebuilt());
 }
 
@@ -109,13 +104,13 @@ static void who_takes_a_place_counts_what_it_hears_when_all_know(void **state)
 {
     (void)state;
     for (uint16_t node = 1; node < NODES; node++) {
-        compared_with(node);
+        replica_gives_all(core, node);
     }
     assert_false(is_rebuilt());
     core_settle(core);
     assert_false(is_rebuilt());
     for (uint16_t node = 1; node < NODES; node++) {
-        compared_with(node);
+        replica_gives_all(core, node);
     }
     assert_true(is_rebuilt());
 }
@@ -163,7 +158,7 @@ static void where_none_is_whole_all_are_heard_but_those_that_were_taken_out(void
     (void)state;
     two_leave(true);
     const struct replica_set *replicas = placement_replicas(topology, topology->nodes[1].tokens[0]);
-    core->repair.map.peers[3].was_rebuilding = true;
+    core->repair.scrub->peers[3].was_rebuilding = true;
     const struct givers givers = givers_of(core, replicas);
     assert_int_equal(givers.whole, 0);
     assert_false(givers_cover(&givers, 0));
@@ -208,8 +203,8 @@ static void two_at_the_same_time_are_rebuilt_from_the_third(void **state)
     }
     assert_false(core_is_rebuilding(race_core(world, 0)));
     assert_false(core_is_rebuilding(race_core(world, 1)));
-    assert_true(race_core(world, 0)->repair.map.peers[1].was_rebuilding);
-    assert_false(race_core(world, 0)->repair.map.peers[2].was_rebuilding);
+    assert_true(race_core(world, 0)->repair.scrub->peers[1].was_rebuilding);
+    assert_false(race_core(world, 0)->repair.scrub->peers[2].was_rebuilding);
     race_world_destroy(world);
 }
 
@@ -355,8 +350,8 @@ static void whose_logs_are_lost_as_well_says_so(void **state)
     race_core(world, 0)->config.repair_bytes_per_s = 0;
     race_core(world, 1)->config.repair_bytes_per_s = 0;
     logs_wait(world);
-    assert_true(race_core(world, 0)->repair.map.peers[1].was_rebuilding);
-    assert_false(race_core(world, 0)->repair.map.peers[2].was_rebuilding);
+    assert_true(race_core(world, 0)->repair.scrub->peers[1].was_rebuilding);
+    assert_false(race_core(world, 0)->repair.scrub->peers[2].was_rebuilding);
     race_world_destroy(world);
 }
 

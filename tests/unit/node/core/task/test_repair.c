@@ -11,7 +11,7 @@
 
 #include "base/bytes.h"
 #include "node/core/state.h"
-#include "node/core/task/repair/before_22/rounds.h"
+#include "tests/unit/node/core/support/given.h"
 #include "node/store/engine/engine.h"
 #include "node/store/row/key.h"
 #include "node/store/row/row.h"
@@ -92,30 +92,67 @@ static bool has_row(void)
 
 static bool is_compared(void)
 {
-    const struct repair *repair = &race_core(world, SELF)->repair;
-    return changes_has(&repair->map.peers[OTHER].compared, piece_of(bytes_get_u64_be(key.bytes)));
+    return replica_has_given(race_core(world, SELF), OTHER, bytes_get_u64_be(key.bytes));
+}
+
+/* As a rebuild whose streaming has given up. */
+static struct core *catch_up_begin(void)
+{
+    struct core *core = race_core(world, SELF);
+    core->is_rebuilding = true;
+    rebuild_look(core);
+    core->streaming.is_under_way = false;
+    return core;
+}
+
+/* The worker that has found rows which differ, if any. */
+static struct scrub_worker *finder(void)
+{
+    for (unsigned lane = 0; lane < SCRUB_LANES; lane++) {
+        for (unsigned i = 0; i < SCRUB_WORKERS; i++) {
+            struct scrub_worker *worker =
+                race_core(world, SELF)->repair.scrub->lanes[lane].workers[i];
+            if (worker != NULL && !worker->is_finished && worker->survey.found_count > 0) {
+                return worker;
+            }
+        }
+    }
+    return NULL;
+}
+
+static bool is_mending(void)
+{
+    return finder() != NULL && finder()->is_running;
+}
+
+static uint64_t comparisons_left(void)
+{
+    struct core_counters counters;
+    race_counters(world, SELF, &counters);
+    return counters.comparisons_left;
 }
 
 /* It names the row that differs, and is down when that is to be read from it. */
 static void who_is_down_when_its_rows_are_read_was_not_compared(void **state)
 {
     (void)state;
-    struct core *core = race_core(world, SELF);
-    bool was_down = false;
-    repair_order(core, 0, 0, 0);
-    for (unsigned i = 0; i < ROUNDS_MAX && !is_compared(); i++) {
-        if (core->repair.state == COMPARISON_FOUND && core->repair.node == OTHER && !was_down) {
-            race_gossip(world, SELF, OTHER, false);
-            was_down = true;
-        }
-        race_wait(world, was_down ? 100 : 1); /* it is tried again later */
+    catch_up_begin();
+    for (unsigned i = 0; finder() == NULL; i++) {
+        assert_in_range(i, 0, ROUNDS_MAX);
+        race_wait(world, 1);
         race_settle(world);
-        if (was_down && !repair_is_comparing(&core->repair) && !is_compared() &&
-            !cluster_is_alive(&core->cluster, OTHER)) {
-            race_gossip(world, SELF, OTHER, true);
-        }
     }
-    assert_true(was_down);
+    race_gossip(world, SELF, OTHER, false);
+    for (unsigned i = 0; i < 100; i++) {
+        race_wait(world, 100);
+        race_settle(world);
+    }
+    assert_false(is_compared() || has_row());
+    race_gossip(world, SELF, OTHER, true);
+    for (unsigned i = 0; i < ROUNDS_MAX && !is_compared(); i++) {
+        race_wait(world, 10);
+        race_settle(world);
+    }
     assert_true(is_compared());
     assert_true(has_row());
 }
@@ -123,11 +160,10 @@ static void who_is_down_when_its_rows_are_read_was_not_compared(void **state)
 /* As race_settle; a silent node's words are lost while it mends. */
 static void settle_unless_silent(bool is_silent)
 {
-    const struct core *core = race_core(world, SELF);
     bool has_work = true;
     while (has_work) {
         has_work = race_parcels(world) > 0;
-        if (has_work && !(is_silent && core->repair.mends > 0 && race_lose(world, 0))) {
+        if (has_work && !(is_silent && is_mending() && race_lose(world, 0))) {
             race_deliver(world, 0);
         }
         for (uint16_t node = 0; node < RACE_NODES; node++) {
@@ -139,12 +175,11 @@ static void settle_unless_silent(bool is_silent)
 static void a_row_that_could_not_be_mended_is_looked_for_again(void **state)
 {
     (void)state;
-    struct core *core = race_core(world, SELF);
     bool was_silent = false, is_over = false;
-    repair_order(core, 0, 0, 0);
+    catch_up_begin();
     for (unsigned i = 0; i < ROUNDS_MAX && !is_compared(); i++) {
-        was_silent = was_silent || core->repair.mends > 0;
-        is_over = was_silent && core->repair.mends == 0;
+        was_silent = was_silent || is_mending();
+        is_over = was_silent && !is_mending();
         race_wait(world, was_silent ? 100 : 1); /* it is tried again later */
         settle_unless_silent(!is_over);
     }
@@ -155,30 +190,60 @@ static void a_row_that_could_not_be_mended_is_looked_for_again(void **state)
 
 static void a_question_that_is_lost_is_asked_again(void **state)
 {
-    (void)state;
-    struct core *core = race_core(world, SELF);
-    bool was_lost = false;
-    repair_order(core, 0, 0, 0);
-    for (unsigned i = 0; i < ROUNDS_MAX && !is_compared(); i++) {
-        race_wait(world, was_lost ? 100 : 1);
-        if (!was_lost && core->repair.node == OTHER && race_parcels(world) > 0) {
-            was_lost = core->repair.state == COMPARISON_ASKING &&
-                       race_lose(world, race_parcels(world) - 1);
+    for (uint32_t lost = 0; lost < 80; lost++) {
+        catch_up_begin();
+        uint32_t steps = 0;
+        for (unsigned i = 0; core_is_rebuilding(race_core(world, SELF)); i++) {
+            assert_in_range(i, 0, ROUNDS_MAX);
+            race_wait(world, 100);
+            race_settle_losing(world, &steps, lost);
         }
+        assert_true(has_row());
+        world_destroy(state);
+        world_make(state);
+    }
+}
+
+static void a_replica_with_a_full_disk_can_still_give(void **state)
+{
+    (void)state;
+    race_step(world, 1, &(struct event){.type = EVENT_DISK, .disk.is_full = true});
+    const struct core *core = catch_up_begin();
+    for (unsigned i = 0; core_is_rebuilding(core); i++) {
+        assert_in_range(i, 0, 200);
+        race_wait(world, 100);
         race_settle(world);
     }
-    assert_true(was_lost);
-    assert_true(is_compared());
     assert_true(has_row());
+    assert_int_equal(core_repaired_through_ms(core, 0, UINT64_MAX), 0);
+}
+
+static void a_catch_up_reads_only_the_segments_that_streaming_has_left(void **state)
+{
+    (void)state;
+    const struct id verified = {{9, 9, 9}};
+    const struct key_bytes left = key;
+    row_store(OTHER, &verified);
+    struct core *core = catch_up_begin();
+    segments_add(&core->streaming.left, segment_of(bytes_get_u64_be(left.bytes)));
+    catch_up_take_stream(core);
+    for (unsigned i = 0; core_is_rebuilding(core); i++) {
+        assert_in_range(i, 0, 200);
+        race_wait(world, 100);
+        race_settle(world);
+    }
+    assert_true(has_row());
+    key = row_key_of(&verified);
+    assert_false(has_row());
 }
 
 static void until_all_is_compared(void)
 {
-    for (uint32_t i = 0; i < ROUNDS_MAX && repair_left(race_core(world, SELF)) > 0; i++) {
+    for (uint32_t i = 0; i < ROUNDS_MAX && comparisons_left() > 0; i++) {
         race_wait(world, 100);
         race_settle(world);
     }
-    assert_int_equal(repair_left(race_core(world, SELF)), 0);
+    assert_int_equal(comparisons_left(), 0);
 }
 
 /* From one token on and up to another one, however near they are. */
@@ -194,26 +259,6 @@ static void an_administrator_has_a_range_compared(void **state)
     repair_order(race_core(world, SELF), token - 1, token, 0);
     until_all_is_compared();
     assert_true(has_row());
-}
-
-/* A seventh of the ring in a day, however often the node looks for what has changed. */
-static void everything_is_compared_once_a_week(void **state)
-{
-    (void)state;
-    struct core *core = race_core(world, SELF);
-    const uint64_t day_ms = 24 * 3600 * 1000;
-    repair_order(core, 0, 0, 0);
-    until_all_is_compared();
-    const uint64_t begin_ms = race_unix_ms(world);
-    while (race_unix_ms(world) < begin_ms + day_ms) {
-        race_wait(world, 20000);
-        race_settle(world);
-    }
-    uint32_t compared = 0;
-    for (uint32_t piece = 0; piece < CHANGES_PIECES; piece++) {
-        compared += repair_map_through_ms(&core->repair.map, piece, 0) > begin_ms ? 1 : 0;
-    }
-    assert_in_range(compared, CHANGES_PIECES / 7 - 3, CHANGES_PIECES / 7 + 3);
 }
 
 /* So many rows of a table whose keys have an id, in the partition of a user. `key` is the last. */
@@ -340,78 +385,13 @@ static void an_order_is_not_done_with_what_could_not_be_compared(void **state)
     const struct task *task = task_running(&core->tasks, TASK_REPAIR);
     bool was_silent = false, is_over = false;
     for (unsigned i = 0; i < ROUNDS_MAX && task->state == TASK_RUNNING; i++) {
-        was_silent = was_silent || core->repair.mends > 0;
-        is_over = was_silent && core->repair.mends == 0;
+        was_silent = was_silent || is_mending();
+        is_over = was_silent && !is_mending();
         race_wait(world, was_silent ? 100 : 1);
         settle_unless_silent(!is_over);
     }
     assert_int_equal(task->state, TASK_DONE);
     assert_true(has_row());
-}
-
-static void what_was_written_is_to_be_compared(void **state)
-{
-    (void)state;
-    const struct id garden = id_of_name(ID_CONVERSATION, slice_of_text("garden"));
-    const uint32_t piece = piece_of(token_of_partition(PARTITION_CONVERSATION, &garden));
-    const struct message_member member = {slice_of_text("ann")};
-    struct message create = {.type = MESSAGE_CONVERSATION_CREATE};
-    create.conversation_create.name = slice_of_text("garden");
-    create.conversation_create.members = &member;
-    create.conversation_create.member_count = 1;
-    assert_false(changes_has(&race_core(world, SELF)->changes, piece));
-    race_ask(world, SELF, 1, &create);
-    race_settle(world);
-    assert_true(changes_has(&race_core(world, SELF)->changes, piece));
-}
-
-/* All is compared, or time is over. */
-static void compare_falsely(uint32_t seconds)
-{
-    struct core *core = race_core(world, SELF);
-    repair_order(core, 0, 0, 0);
-    for (uint32_t i = 0; i < 10 * seconds && repair_left(core) > 0; i++) {
-        race_wait(world, 100);
-        while (race_parcels(world) > 0) {
-            core->repair.hash_key++; /* each sums up with another one: whatever both have differs */
-            race_deliver(world, 0);
-            for (uint16_t node = 0; node < RACE_NODES; node++) {
-                race_commit(world, node);
-            }
-        }
-    }
-}
-
-static void rows_store_alike(uint32_t count)
-{
-    for (uint32_t i = 0; i < count; i++) {
-        const struct id user = {{4, (uint8_t)(i >> 8), (uint8_t)i}};
-        for (uint16_t node = 0; node < RACE_NODES; node++) {
-            row_store(node, &user);
-        }
-    }
-}
-
-/* They were being written when the replicas were asked. */
-static void few_differences_that_are_none_hold_up_no_comparison(void **state)
-{
-    (void)state;
-    rows_store_alike(100);
-    compare_falsely(60);
-    assert_int_equal(repair_left(race_core(world, SELF)), 0);
-}
-
-/* Else whoever makes them up would have all rows read from all replicas, again and again. */
-static void after_many_the_range_is_left_for_later(void **state)
-{
-    (void)state;
-    struct core_counters counters;
-    rows_store_alike(2000);
-    compare_falsely(60);
-    race_counters(world, SELF, &counters);
-    assert_true(repair_left(race_core(world, SELF)) > 0);
-    assert_true(counters.comparisons < 60);
-    until_all_is_compared();
 }
 
 int main(void)
@@ -423,9 +403,11 @@ int main(void)
                                         world_make, world_destroy),
         cmocka_unit_test_setup_teardown(a_question_that_is_lost_is_asked_again, world_make,
                                         world_destroy),
-        cmocka_unit_test_setup_teardown(an_administrator_has_a_range_compared, world_make,
+        cmocka_unit_test_setup_teardown(a_replica_with_a_full_disk_can_still_give, world_make,
                                         world_destroy),
-        cmocka_unit_test_setup_teardown(everything_is_compared_once_a_week, world_make,
+        cmocka_unit_test_setup_teardown(a_catch_up_reads_only_the_segments_that_streaming_has_left,
+                                        world_make, world_destroy),
+        cmocka_unit_test_setup_teardown(an_administrator_has_a_range_compared, world_make,
                                         world_destroy),
         cmocka_unit_test_setup_teardown(only_the_tables_that_were_ordered_are_compared, world_make,
                                         world_destroy),
@@ -439,12 +421,6 @@ int main(void)
             world_destroy),
         cmocka_unit_test_setup_teardown(an_order_is_not_done_with_what_could_not_be_compared,
                                         world_make, world_destroy),
-        cmocka_unit_test_setup_teardown(what_was_written_is_to_be_compared, world_make,
-                                        world_destroy),
-        cmocka_unit_test_setup_teardown(few_differences_that_are_none_hold_up_no_comparison,
-                                        world_make, world_destroy),
-        cmocka_unit_test_setup_teardown(after_many_the_range_is_left_for_later, world_make,
-                                        world_destroy),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

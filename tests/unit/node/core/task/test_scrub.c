@@ -1,5 +1,5 @@
 /*
- * Repair from cluster format 22 on: what it reads, what it finds, and what it may claim.
+ * The scrub: what it reads, what it finds, and what it may claim.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -94,7 +94,6 @@ static void load(uint16_t node, struct scrub_start start)
     core->config.scrub_interval_ms = INTERVAL_MS;
     core->config.compare_rows_max = CHUNK_ROWS;
     core->config.garbage_round_ms = 0;
-    scrub_format_set(core, SCRUB_SINCE);
     assert_int_equal(scrub_load(core, race_engine(world, node), start), COLUMBA_OK);
 }
 
@@ -518,7 +517,7 @@ static void the_ring_keeps_the_newest_tokens(void **state)
     for (uint32_t age = 1; age <= WRITE_RING_TOKENS - WRITE_RING_ROW_TOKENS; age++) {
         assert_true(recipient_is_doubted(first, count - age));
     }
-    assert_false(recipient_is_doubted(first, count - WRITE_RING_TOKENS - 1));
+    assert_false(recipient_is_doubted(first, count - DOUBTS_RECENT_MAX - 1));
 }
 
 static void messages_to_one_group_displace_no_other_write(void **state)
@@ -581,7 +580,7 @@ static void the_writes_of_a_new_process_do_not_settle_those_of_the_last(void **s
     core_of(second)->repair.scrub->peers[first].is_note_in_flight = true; /* and stays so */
     for (uint32_t round = 0; round < 4; round++) {
         run(5 * DELAY_MS);
-        fanouts_arrive(second, first, 1 + round * WRITE_RING_TOKENS / 2, WRITE_RING_TOKENS / 2);
+        fanouts_arrive(second, first, 1 + round * DOUBTS_RECENT_MAX / 2, DOUBTS_RECENT_MAX / 2);
     }
     coordinator_vanishes();
     assert_true(recipient_is_doubted(second, 0));

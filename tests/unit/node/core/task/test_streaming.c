@@ -12,6 +12,7 @@
 #include "base/bytes.h"
 #include "base/random.h"
 #include "node/core/state.h"
+#include "node/core/task/repair/scrub_state.h"
 #include "node/store/scan/chunk.h"
 #include "node/store/scan/salvage.h"
 #include "node/store/engine/engine.h"
@@ -369,7 +370,7 @@ static void its_task_shows_how_far_it_is(void **state)
     unsigned advances = 0;
     uint64_t done = 0, mended = 0;
     others_have(0, ROWS);
-    core->config.repair_bytes_per_s = 10000;
+    core->config.repair_bytes_per_s = 2000;
     while (core->streaming.is_under_way) {
         step(100);
         const struct task *task = task_running(&core->tasks, TASK_REBUILD);
@@ -695,7 +696,7 @@ static void who_is_rebuilt_meanwhile_gives_nothing(void **state)
         race_core(world, giver)->is_rebuilding = true;
         race_core(world, giver)->config.repair_bytes_per_s = 0;
         race_settle(world);
-        assert_true(core->repair.map.peers[giver].was_rebuilding);
+        assert_true(core->repair.scrub->peers[giver].was_rebuilding);
         streaming_wait();
         assert_int_equal(counted().rows_streamed, 100);
         race_world_destroy(world);
@@ -1004,12 +1005,11 @@ static void a_restart_remembers_what_was_left_and_who_was_absent(void **state)
 static void a_checkpoint_holds_only_for_what_it_was_written_for(void **state)
 {
     (void)state;
-    enum { SAME, OLD_FORMAT, UNSETTLED, DIRECTORY, VERSION, TASK, CASES };
+    enum { SAME, UNSETTLED, DIRECTORY, VERSION, TASK, CASES };
     for (unsigned which = SAME; which < CASES; which++) {
         world_make(NULL);
         others_have(LONG_MESSAGES, ROWS);
         chunks_shrink();
-        core_format_set(race_core(world, LOST), which == OLD_FORMAT ? 21 : 22);
         race_core(world, LOST)->config.is_unsettled = which == UNSETTLED;
         rows_await(500, 10);
         race_restart(world, LOST, true, 0);
@@ -1202,21 +1202,6 @@ static void nothing_is_written_ahead_of_the_last_table(void **state)
     assert_false(has(LOST, counts, counts + 1, "hello"));
 }
 
-static void peers_that_do_not_mark_hints_are_served_by_ordinary_writes(void **state)
-{
-    (void)state;
-    race_world_destroy(world);
-    table_bytes = 0;
-    world_make(NULL);
-    table_bytes = TABLE_BYTES;
-    core_format_set(race_core(world, LOST), INGEST_SINCE - 1);
-    race_core(world, LOST)->config.ingest_table_bytes = TABLE_BYTES;
-    half_is_streamed();
-    write_arrives(MANY_END, false);
-    race_settle_distant(world, 50);
-    assert_true(has(LOST, MANY_END, MANY_END + 1, "hello"));
-}
-
 static void a_crash_between_small_tables_skips_no_row(void **state)
 {
     (void)state;
@@ -1277,7 +1262,6 @@ int main(int argc, char **argv)
     };
     const struct CMUnitTest ingesting[] = {
         TEST(nothing_is_written_ahead_of_the_last_table),
-        TEST(peers_that_do_not_mark_hints_are_served_by_ordinary_writes),
         cmocka_unit_test(a_crash_between_small_tables_skips_no_row),
         TEST(what_the_others_agree_on_needs_no_read),
         TEST(what_one_of_them_lacks_is_read_from_all),

@@ -1,7 +1,8 @@
-#include "node/core/task/streaming/givers.h"
+#include "node/core/task/repair/givers.h"
 
 #include "base/assert.h"
 #include "node/core/state.h"
+#include "node/core/task/repair/scrub_state.h"
 
 static unsigned count(unsigned bits)
 {
@@ -44,7 +45,7 @@ struct givers givers_of(const struct core *core, const struct replica_set *repli
         bool is_self = node == core->config.self;
         bool is_gone = (givers.gone >> i & 1u) != 0;
         bool is_given_up = is_gone && topology->nodes[replicas->node[i]].is_gone;
-        bool is_whole = !is_self && !is_gone && !core->repair.map.peers[node].was_rebuilding;
+        bool is_whole = !is_self && !is_gone && !core->repair.scrub->peers[node].was_rebuilding;
         givers.self |= (uint16_t)(is_self ? 1u << i : 0u);
         givers.others |= (uint16_t)(is_self || is_given_up ? 0u : 1u << i);
         givers.whole |= (uint16_t)(is_whole ? 1u << i : 0u);
@@ -84,6 +85,11 @@ bool givers_cover(const struct givers *givers, uint16_t heard)
         heard |= givers->gone;
     }
     return is_enough(givers, &givers->everywhere, heard) && is_enough(givers, &givers->here, heard);
+}
+
+bool givers_suffice(const struct givers *givers, uint16_t heard)
+{
+    return givers_cover(givers, heard) && (givers->losing & ~heard) == 0;
 }
 
 bool givers_gains(const struct cluster *cluster, const struct replica_set *replicas)

@@ -30,6 +30,8 @@ struct givers {
 struct givers givers_of(const struct core *core, const struct replica_set *replicas);
 /* Are these enough? */
 bool givers_cover(const struct givers *givers, uint16_t heard);
+/* The same for rows, which those that lose the range must have given too. */
+bool givers_suffice(const struct givers *givers, uint16_t heard);
 
 /* The node is among those that are being given the range, or what they lack of it. */
 bool givers_gains(const struct cluster *cluster, const struct replica_set *replicas);
