@@ -69,7 +69,9 @@ void recent_tokens_add(struct recent_tokens *recent, uint64_t token, uint64_t no
     recent->used_ms[half] = now_ms + 1;
     uint64_t *tokens = tokens_of(recent, half);
     uint16_t *entry = entry_find(recent, tokens, token);
-    if (*entry == 0 || tokens[*entry - 1] != token) {
+    /* While it is harmless, repeats push out old tokens, which would cost needless comparisons. */
+    const bool has_room = recent->used_ms[1 - half] <= recent->settled_ms;
+    if (has_room || *entry == 0 || tokens[*entry - 1] != token) {
         tokens[position] = token;
         *entry = (uint16_t)(position + 1);
         recent->count++;

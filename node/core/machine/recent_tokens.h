@@ -3,8 +3,9 @@
  * it or its coordinator has stored the hints. Until then, a crash can leave the replicas uneven
  * without anybody knowing.
  *
- * The tokens fill two halves in turn, and a half holds each token once. If a half is reused before
- * its writes are settled, the set has *overflowed*: it then stands for every token.
+ * The tokens fill two halves in turn. While the other half is unsettled, the current one takes no
+ * token twice. If a half must still be reused before its writes are settled, the set has
+ * *overflowed*: it then stands for every token.
  */
 #ifndef COLUMBA_NODE_CORE_MACHINE_RECENT_TOKENS_H
 #define COLUMBA_NODE_CORE_MACHINE_RECENT_TOKENS_H

@@ -351,7 +351,8 @@ static void save_poll(struct core *core)
     const uint64_t age_ms = core->now_ms - MAX(scrub->saved_ms, core->started_ms);
     const uint64_t pause_ms = scrub->is_closed ? 0 : core->config.repair_pause_ms;
     bool is_due = scrub->must_save;
-    is_due |= scrub->saved_ms != 0 && !scrub->trusts_ring && write_ring_is_complete(core);
+    is_due |= scrub->saved_ms != 0 && core->now_ms >= scrub->poll_ms &&
+              scrub->trusts_ring != write_ring_is_complete(core);
     is_due |= scrub->has_unsaved && age_ms >= pause_ms;
     is_due |= doubts->has_unsaved && age_ms >= MIN(pause_ms, DOUBTS_SAVE_MS);
     if (is_due && !core->disk_is_full) {

@@ -144,8 +144,9 @@ bool scrub_save(struct core *core)
 
 void scrub_batch_close(struct core *core)
 {
-    if (core->repair.scrub->trusts_ring && !write_ring_is_complete(core)) {
-        (void)scrub_save(core); /* without memory, the next batch takes it */
+    if (core->repair.scrub->trusts_ring && write_ring_displaces(core) &&
+        !write_ring_is_complete(core)) {
+        (void)scrub_save(core); /* without memory, the next poll does it */
     }
     write_ring_batch_close(core);
 }

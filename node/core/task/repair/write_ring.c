@@ -6,6 +6,7 @@
 #include "base/cursor.h"
 #include "node/core/machine/doubts.h"
 #include "node/core/state.h"
+#include "node/core/task/repair/scrub_state.h"
 #include "node/store/row/key.h"
 
 #define ROW_NAME "written"
@@ -27,9 +28,29 @@ static const struct recent_tokens *recent_of(const struct core *core)
     return &core->repair.doubts->recent[core->cluster.self];
 }
 
+/* A lost coordinator settles nothing, and this node doubts its writes only after a pause. */
+static bool has_displaced_writes_of(const struct core *core, uint16_t node)
+{
+    const struct scrub_peer *peer = &core->repair.scrub->peers[node];
+    const struct recent_tokens *its = &core->repair.doubts->recent[node];
+    const bool is_lost = peer->seen_ms != 0 && !peer->is_confirmed && !peer->has_stopped;
+    return is_lost && recent_tokens_used_ms(its) > its->settled_ms &&
+           recent_of(core)->displaced_ms > its->settled_ms;
+}
+
 bool write_ring_is_complete(const struct core *core)
 {
+    for (uint16_t node = 0; node < core->cluster.peer_count; node++) {
+        if (has_displaced_writes_of(core, node)) {
+            return false;
+        }
+    }
     return !recent_tokens_have_overflowed(recent_of(core));
+}
+
+bool write_ring_displaces(const struct core *core)
+{
+    return recent_of(core)->count > roundup(core->repair.ring_saved, WRITE_RING_TOKENS / 2);
 }
 
 /* The tokens from `first` to before `end`. False: no memory. */

@@ -21,8 +21,10 @@
 #define WRITE_RING_ROW_TOKENS 32U
 #define WRITE_RING_TOKENS ((uint64_t)WRITE_RING_SLOTS * WRITE_RING_ROW_TOKENS)
 
-/* False: it has overflowed. */
+/* False: it has displaced writes that may be unsettled. */
 bool write_ring_is_complete(const struct core *core);
+/* Whether the open batch begins to reuse a half of the ring. */
+bool write_ring_displaces(const struct core *core);
 void write_ring_batch_close(struct core *core);
 /* Raises a doubt for each stored token. ERR_CORRUPT: some may be missing. */
 enum columba_error write_ring_doubt(struct core *core, struct engine *engine);

@@ -234,6 +234,7 @@ static void nobody_is_compared_for_another(void **state)
 {
     (void)state;
     struct race_world *world = world_make();
+    race_gossip(world, 0, 2, false); /* so that only one peer is asked */
     repair_order(race_core(world, 0), 0, 0, 0);
     hold(world, MESSAGE_COMPARE);
     only_who_was_asked_says(world, &(struct message){.type = MESSAGE_COMPARED});

@@ -61,6 +61,7 @@ static inline void start_core(uint64_t unix_ms)
     config.log_incarnation = 1;
     config.start_count = 1;
     config.recent_messages = MEMORY_MESSAGES;
+    config.repair_bytes_per_s = 0; /* so that no write ring is among the rows that are put */
     config.operations_max = limits.operations_max;
     config.operations_bytes_max = limits.operations_bytes_max;
     assert_int_equal(id_bound_get(engine, memory_system(), &config.ids_bound_ms), COLUMBA_OK);

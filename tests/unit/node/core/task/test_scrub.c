@@ -540,6 +540,33 @@ static void messages_to_one_group_displace_no_other_write(void **state)
     assert_false(recipient_is_doubted(third, NOBODY));
 }
 
+static void a_settled_write_gives_way_to_messages_to_one_group(void **state)
+{
+    (void)state;
+    enum { GROUP = 1000, OTHER = GROUP };
+    fanouts_arrive(first, first, OTHER, 1);
+    for (unsigned message = 0; message < 20; message++) {
+        run(DELAY_MS);
+        fanouts_arrive(first, first, 0, GROUP);
+    }
+    crash(first, (struct scrub_start){0});
+    assert_false(recipient_is_doubted(first, OTHER));
+}
+
+static void the_ring_is_incomplete_once_it_displaces_the_writes_of_a_lost_coordinator(void **state)
+{
+    (void)state;
+    core_of(second)->config.repair_pause_ms = 60 * DELAY_MS;
+    fanouts_arrive(second, first, 0, 1);
+    reachable_set(first, false);
+    for (uint32_t round = 0; round < 6; round++) {
+        run(6 * DELAY_MS);
+        fanouts_arrive(second, second, 1 + round * 2000, 2000);
+    }
+    crash(second, (struct scrub_start){0});
+    assert_true(recipient_is_doubted(second, 0));
+}
+
 static void a_crash_while_the_ring_has_overflowed_doubts_everything(void **state)
 {
     (void)state;
@@ -582,6 +609,7 @@ static void the_writes_of_a_new_process_do_not_settle_those_of_the_last(void **s
         run(5 * DELAY_MS);
         fanouts_arrive(second, first, 1 + round * DOUBTS_RECENT_MAX / 2, DOUBTS_RECENT_MAX / 2);
     }
+    run(2 * DELAY_MS);
     coordinator_vanishes();
     assert_true(recipient_is_doubted(second, 0));
 }
@@ -840,6 +868,8 @@ int main(void)
         TEST(a_crash_with_a_row_that_names_no_write_ring_doubts_everything, scrubbed),
         TEST(the_ring_keeps_the_newest_tokens, scrubbed),
         TEST(messages_to_one_group_displace_no_other_write, scrubbed),
+        TEST(a_settled_write_gives_way_to_messages_to_one_group, scrubbed),
+        TEST(the_ring_is_incomplete_once_it_displaces_the_writes_of_a_lost_coordinator, scrubbed),
         TEST(a_crash_while_the_ring_has_overflowed_doubts_everything, scrubbed),
         TEST(a_coordinator_lost_after_too_many_writes_makes_a_replica_doubt_everything, scrubbed),
         TEST(a_coordinator_that_outlives_too_many_writes_costs_no_comparison, scrubbed),
