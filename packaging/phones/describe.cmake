@@ -1,6 +1,6 @@
 # cmake -DOUTPUT=FOLDER -P describe.cmake: tells `bundle` what the cross builds are made of. Writes
 # one file for each list.
-cmake_minimum_required(VERSION 3.25...4.4)
+cmake_minimum_required(VERSION 4.4)
 get_filename_component(ROOT ${CMAKE_CURRENT_LIST_DIR}/../.. ABSOLUTE)
 set(SYSTEM phones)
 include(${ROOT}/client/platform/cross/parts.cmake)
