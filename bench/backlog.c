@@ -4,8 +4,8 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "cli/progress.h"
 #include "tools/common/flight.h"
-#include "tools/common/progress.h"
 
 #define DEVICES 5u
 #define NAME_BYTES 128

@@ -9,7 +9,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "tools/common/progress.h"
+#include "cli/progress.h"
 #include "proto/codec.h"
 
 #define SEND_MAX_BYTES 2048u

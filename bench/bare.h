@@ -8,7 +8,7 @@
 
 #include <jansson.h>
 
-#include "tools/common/tool.h"
+#include "cli/tool.h"
 #include "proto/message.h"
 #include "trust/channel.h"
 

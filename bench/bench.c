@@ -19,12 +19,12 @@
 #include "bench/population.h"
 #include "bench/push.h"
 #include "bench/reconnect.h"
-#include "bench/secure.h"
 #include "bench/report.h"
 #include "bench/rows.h"
+#include "bench/secure.h"
 #include "bench/stalled.h"
 #include "bench/workload.h"
-#include "tools/common/tool.h"
+#include "cli/tool.h"
 
 #define CONVERSATIONS_DEFAULT 1000
 #define CONVERSATIONS_MAX 10000000

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "tools/common/progress.h"
+#include "cli/progress.h"
 
 #define NAME_BYTES 128
 #define PAGE_MEMBERS 10000u

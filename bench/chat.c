@@ -12,8 +12,8 @@
 #include "bench/population.h"
 #include "bench/push.h"
 #include "bench/report.h"
+#include "cli/progress.h"
 #include "tools/common/flight.h"
-#include "tools/common/progress.h"
 
 #define NAME_BYTES 128
 #define HISTORY_BEGIN_MS UINT64_C(1700000000000)

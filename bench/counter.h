@@ -5,7 +5,7 @@
 #ifndef COLUMBA_BENCH_COUNTER_H
 #define COLUMBA_BENCH_COUNTER_H
 
-#include "tools/common/tool.h"
+#include "cli/tool.h"
 
 enum tool_exit counter_command(struct tool *tool, int argc, const char **argv);
 

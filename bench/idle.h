@@ -8,7 +8,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "tools/common/tool.h"
+#include "cli/tool.h"
 
 /* Prints {"connections", "rss_before_bytes", "rss_after_bytes", "bytes_per_connection"} of the
  * node that `tool` is connected to. False: said why. */

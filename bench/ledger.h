@@ -8,7 +8,7 @@
 #include <stdio.h>
 
 #include "bench/load.h"
-#include "tools/common/tool.h"
+#include "cli/tool.h"
 
 #define LEDGER_NAME_BYTES 128
 

@@ -1,5 +1,5 @@
 #include "bench/load.h"
-#include "tools/common/printable.h"
+#include "cli/printable.h"
 
 #include <inttypes.h>
 #include <poll.h>

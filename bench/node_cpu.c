@@ -1,5 +1,5 @@
 #include "bench/node_cpu.h"
-#include "tools/common/printable.h"
+#include "cli/printable.h"
 
 #include <jansson.h>
 #include <stdio.h>

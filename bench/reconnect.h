@@ -5,7 +5,7 @@
 #ifndef COLUMBA_BENCH_RECONNECT_H
 #define COLUMBA_BENCH_RECONNECT_H
 
-#include "tools/common/tool.h"
+#include "cli/tool.h"
 
 /* With tool->client. False: said. */
 bool reconnect_run(struct tool *tool, double seconds);

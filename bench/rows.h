@@ -6,7 +6,7 @@
 #ifndef COLUMBA_BENCH_ROWS_H
 #define COLUMBA_BENCH_ROWS_H
 
-#include "tools/common/tool.h"
+#include "cli/tool.h"
 
 enum tool_exit rows_command(struct tool *tool, int argc, const char **argv);
 

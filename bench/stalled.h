@@ -8,7 +8,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "tools/common/tool.h"
+#include "cli/tool.h"
 
 /* Prints {"connections", "encrypted", "rss_before_bytes", "rss_most_bytes", "cut_off", "refused",
  * "held", "seconds"} of the node that `tool` is connected to. Refused are those that were given no

@@ -6,9 +6,9 @@
 #include <string.h>
 
 #include "base/random.h"
+#include "cli/printable.h"
+#include "cli/progress.h"
 #include "tools/common/flight.h"
-#include "tools/common/progress.h"
-#include "tools/common/printable.h"
 
 #define POOL_BYTES (1u << 20)
 #define NAME_BYTES 128

@@ -13,7 +13,7 @@
 #include <columba.h>
 
 #include "bench/load.h"
-#include "tools/common/tool.h"
+#include "cli/tool.h"
 
 struct workload {
     struct columba_client *client;

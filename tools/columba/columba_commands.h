@@ -9,8 +9,8 @@
 
 #include <columba_files.h>
 
+#include "cli/tool.h"
 #include "tools/common/details.h"
-#include "tools/common/tool.h"
 
 extern const struct tool_command command_table[];
 

@@ -8,8 +8,8 @@
 #include <stdlib.h>
 #include <time.h>
 
+#include "cli/printable.h"
 #include "tools/columba/columba_commands.h"
-#include "tools/common/printable.h"
 
 #define COUNT_MAX 1000000
 

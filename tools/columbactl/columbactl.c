@@ -9,6 +9,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "cli/printable.h"
+#include "cli/tool.h"
 #include "tools/columbactl/columbactl_commands.h"
 #include "tools/columbactl/columbactl_data_keys.h"
 #include "tools/columbactl/columbactl_each.h"
@@ -16,9 +18,7 @@
 #include "tools/columbactl/columbactl_tasks.h"
 #include "tools/columbactl/columbactl_topology.h"
 #include "tools/columbactl/nodetool.h"
-#include "tools/common/printable.h"
 #include "tools/common/printed_key.h"
-#include "tools/common/tool.h"
 
 /* Flushing and draining take their time. */
 #define TIMEOUT_LONG_MS 3600000

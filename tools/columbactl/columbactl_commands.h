@@ -2,7 +2,7 @@
 #ifndef COLUMBA_CLIENT_TOOLS_COLUMBACTL_COMMANDS_H
 #define COLUMBA_CLIENT_TOOLS_COLUMBACTL_COMMANDS_H
 
-#include "tools/common/tool.h"
+#include "cli/tool.h"
 
 extern const struct tool_command ctl_command_table[];
 

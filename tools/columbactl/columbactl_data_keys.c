@@ -8,9 +8,9 @@
 
 #include "base/data_keys.h"
 #include "base/wall_clock.h"
+#include "cli/printable.h"
 #include "tools/columbactl/columbactl_tables.h"
 #include "tools/columbactl/identity_file.h"
-#include "tools/common/printable.h"
 
 #define TITLE                                                                                      \
     "# Data keys of Columba nodes (data_key_file). The last key encrypts new files; the others "   \

@@ -4,7 +4,7 @@
 
 #include <jansson.h>
 
-#include "tools/common/tool.h"
+#include "cli/tool.h"
 
 /* data.keys in the folder (NULL: the one we are in), with a first key; `rotates`: with one more.
  * Prints {"file": path, "key": its id}. */

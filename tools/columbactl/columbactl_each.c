@@ -7,11 +7,11 @@
 #include <string.h>
 #include <time.h>
 
+#include "cli/printable.h"
 #include "tools/columbactl/backup_shares.h"
 #include "tools/columbactl/columbactl_tables.h"
 #include "tools/columbactl/columbactl_tasks.h"
 #include "tools/columbactl/operations.h"
-#include "tools/common/printable.h"
 
 /* Beginning may take a while: what is in memory is written out first. */
 #define BEGIN_TIMEOUT_MS 600000u

@@ -7,7 +7,7 @@
 
 #include <jansson.h>
 
-#include "tools/common/tool.h"
+#include "cli/tool.h"
 
 /* A command of columbactl's table, asked of every node that is up, one after the other. */
 struct each_question {

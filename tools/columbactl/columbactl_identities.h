@@ -2,7 +2,7 @@
 #ifndef COLUMBA_CLIENT_TOOLS_COLUMBACTL_IDENTITIES_H
 #define COLUMBA_CLIENT_TOOLS_COLUMBACTL_IDENTITIES_H
 
-#include "tools/common/tool.h"
+#include "cli/tool.h"
 
 enum tool_exit identities_run(struct tool *tool, const char *folder);
 

@@ -5,7 +5,7 @@
 #ifndef COLUMBA_CLIENT_TOOLS_COLUMBACTL_KEYS_H
 #define COLUMBA_CLIENT_TOOLS_COLUMBACTL_KEYS_H
 
-#include "tools/common/tool.h"
+#include "cli/tool.h"
 
 enum tool_exit keys_run(struct tool *tool, int argc, const char **argv);
 

@@ -7,9 +7,9 @@
 
 #include <libsmartcols/libsmartcols.h>
 
+#include "cli/printable.h"
 #include "tools/columbactl/columbactl_tables.h"
 #include "tools/columbactl/columbactl_topology.h"
-#include "tools/common/printable.h"
 
 /* Each node takes a change up in turn, in a second or two. */
 #define CHANGE_TIMEOUT_MS 120000u

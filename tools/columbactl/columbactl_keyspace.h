@@ -4,7 +4,7 @@
 
 #include <jansson.h>
 
-#include "tools/common/tool.h"
+#include "cli/tool.h"
 
 enum tool_exit keyspace_run(struct tool *tool, int argc, const char **argv);
 /* Each a line: of `keyspace list` and `describecluster`. */

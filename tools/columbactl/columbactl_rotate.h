@@ -2,7 +2,7 @@
 #ifndef COLUMBA_CLIENT_TOOLS_COLUMBACTL_ROTATE_H
 #define COLUMBA_CLIENT_TOOLS_COLUMBACTL_ROTATE_H
 
-#include "tools/common/tool.h"
+#include "cli/tool.h"
 
 /* `until_ms`: what the old key has signed counts until then; 0: no more. */
 enum tool_exit rotate_run(struct tool *tool, const char *folder, uint64_t now_ms,

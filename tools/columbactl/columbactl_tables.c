@@ -8,7 +8,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "tools/common/printable.h"
+#include "cli/printable.h"
 
 /* Texts and keys of an answer as a terminal may have them; no deeper than any answer is. False:
  * no memory. */

@@ -6,8 +6,8 @@
 #include <string.h>
 #include <time.h>
 
+#include "cli/progress.h"
 #include "tools/columbactl/columbactl_tables.h"
-#include "tools/common/progress.h"
 
 /* Soon at first: many tasks are over in a moment. */
 #define ASK_FIRST_NS 15625000

@@ -6,7 +6,7 @@
 
 #include <jansson.h>
 
-#include "tools/common/tool.h"
+#include "cli/tool.h"
 
 /* A list of them, or one. */
 void show_tasks(const json_t *answer);

@@ -6,7 +6,7 @@
 
 #include <jansson.h>
 
-#include "tools/common/tool.h"
+#include "cli/tool.h"
 
 /* How it is, or that it changes now. */
 void show_topology(const json_t *answer);

@@ -7,7 +7,7 @@
 
 #include <sys/types.h>
 
-#include "tools/common/tool.h"
+#include "cli/tool.h"
 #include "trust/identity.h"
 
 /* out_path: PATH_MAX. `folder` may be NULL: the one we are in. False: said. */

@@ -2,7 +2,7 @@
 #ifndef COLUMBA_CLIENT_TOOLS_OPERATIONS_H
 #define COLUMBA_CLIENT_TOOLS_OPERATIONS_H
 
-#include "tools/common/tool.h"
+#include "cli/tool.h"
 
 enum tool_exit doctor_command(struct tool *tool, int argc, const char **argv);
 enum tool_exit erase_command(struct tool *tool, int argc, const char **argv);

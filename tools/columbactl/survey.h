@@ -5,7 +5,7 @@
 #ifndef COLUMBA_CLIENT_TOOLS_SURVEY_H
 #define COLUMBA_CLIENT_TOOLS_SURVEY_H
 
-#include "tools/common/tool.h"
+#include "cli/tool.h"
 
 /* node/shell/admin/admin.h describes the responses. */
 struct survey {

@@ -2,7 +2,7 @@
 #ifndef COLUMBA_CLIENT_TOOLS_GIT_IGNORE_H
 #define COLUMBA_CLIENT_TOOLS_GIT_IGNORE_H
 
-#include "tools/common/tool.h"
+#include "cli/tool.h"
 
 /* Adds the file's name to the .gitignore beside it. It does nothing outside a work tree, or below a
  * .gitignore with the line "*". A failure is only a warning, because the file is in its place. */

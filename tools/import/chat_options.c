@@ -8,7 +8,7 @@
 
 #include <columba_secure.h>
 
-#include "tools/common/progress.h"
+#include "cli/progress.h"
 #include "tools/import/chat_format.h"
 #include "tools/import/chat_names.h"
 

@@ -5,8 +5,8 @@
 #ifndef COLUMBA_CLIENT_TOOLS_CHAT_OPTIONS_H
 #define COLUMBA_CLIENT_TOOLS_CHAT_OPTIONS_H
 
+#include "cli/tool.h"
 #include "tools/import/chat_log.h"
-#include "tools/common/tool.h"
 
 /* Bad lines, differences and failures that are said; the rest is counted. */
 #define CHAT_PROBLEMS_SHOWN 20u

@@ -10,7 +10,7 @@
 #include "base/details.h"
 #include "base/name.h"
 #include "base/utf8.h"
-#include "tools/common/progress.h"
+#include "cli/progress.h"
 #include "tools/import/chat_media.h"
 #include "tools/import/chat_spool.h"
 #include "tools/import/input.h"

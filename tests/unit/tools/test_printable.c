@@ -15,10 +15,10 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "tools/common/printable.h"
-#include "tools/common/progress.h"
+#include "cli/printable.h"
+#include "cli/progress.h"
+#include "cli/tool.h"
 #include "tools/columba/encryption/qr_code.h"
-#include "tools/common/tool.h"
 
 static void shows(const char *text, const char *expected)
 {

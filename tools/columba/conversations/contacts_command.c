@@ -5,8 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cli/printable.h"
 #include "tools/columba/columba_commands.h"
-#include "tools/common/printable.h"
 
 static const char *const rules[] = {[COLUMBA_CONTACT_UNSET] = "unset",
                                     [COLUMBA_CONTACT_ALLOWED] = "allow",

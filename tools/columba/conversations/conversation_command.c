@@ -17,9 +17,9 @@
 
 #include <columba_moderation.h>
 
-#include "tools/import/chat_reading.h"
+#include "cli/printable.h"
 #include "tools/columba/columba_commands.h"
-#include "tools/common/printable.h"
+#include "tools/import/chat_reading.h"
 
 static void print_line(const char *text)
 {

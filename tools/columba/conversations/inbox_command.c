@@ -13,8 +13,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cli/printable.h"
 #include "tools/columba/columba_commands.h"
-#include "tools/common/printable.h"
 
 /* What a terminal shows of a message. */
 #define PREVIEW_TEXT_BYTES 512

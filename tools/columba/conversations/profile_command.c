@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cli/printable.h"
 #include "tools/columba/columba_commands.h"
-#include "tools/common/printable.h"
 
 struct profile_options {
     char *name;

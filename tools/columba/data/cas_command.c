@@ -9,8 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cli/printable.h"
 #include "tools/columba/columba_commands.h"
-#include "tools/common/printable.h"
 
 struct wanted {
     const char *name;

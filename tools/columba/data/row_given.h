@@ -4,7 +4,7 @@
 #ifndef COLUMBA_CLIENT_TOOLS_ROW_GIVEN_H
 #define COLUMBA_CLIENT_TOOLS_ROW_GIVEN_H
 
-#include "tools/common/tool.h"
+#include "cli/tool.h"
 
 struct row_given {
     struct tool *tool;

@@ -8,9 +8,9 @@
 #include <string.h>
 
 #include "base/bytes.h"
+#include "cli/printable.h"
 #include "tools/columba/columba_commands.h"
 #include "tools/common/printed_key.h"
-#include "tools/common/printable.h"
 
 /* What a terminal shows of names in front of a table; further columns are in --format json. */
 #define TABLE_COLUMNS_MAX 64u

@@ -15,7 +15,7 @@
 #include <columba.h>
 #include <jansson.h>
 
-#include "tools/common/tool.h"
+#include "cli/tool.h"
 
 /* "last", "first", "greatest", "set". */
 const char *row_rule_name(enum columba_rule rule);

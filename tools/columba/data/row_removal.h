@@ -5,7 +5,7 @@
 #ifndef COLUMBA_CLIENT_TOOLS_ROW_REMOVAL_H
 #define COLUMBA_CLIENT_TOOLS_ROW_REMOVAL_H
 
-#include "tools/common/tool.h"
+#include "cli/tool.h"
 
 /* False, and reported: the deletion would miss what it names. Deleting what does not exist is no
  * error, because scripts repeat deletions; with `warns` it gets a warning. A row that cannot be

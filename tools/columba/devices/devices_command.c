@@ -6,8 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cli/printable.h"
 #include "tools/columba/columba_commands.h"
-#include "tools/common/printable.h"
 
 static json_t *seen_json(uint64_t unix_ms)
 {

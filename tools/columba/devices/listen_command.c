@@ -18,10 +18,10 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cli/printable.h"
 #include "tools/columba/columba_commands.h"
-#include "tools/common/envelope.h"
-#include "tools/common/printable.h"
 #include "tools/columba/encryption/secure_device.h"
+#include "tools/common/envelope.h"
 
 #define DEVICE_DEFAULT "columba"
 /* Between two questions that failed. */

@@ -12,8 +12,8 @@
 
 #include <columba_store.h>
 
+#include "cli/printable.h"
 #include "tools/columba/columba_commands.h"
-#include "tools/common/printable.h"
 #include "tools/columba/devices/store_secret.h"
 
 struct search_options {

@@ -7,7 +7,7 @@
 
 #include <columba_store.h>
 
-#include "tools/common/tool.h"
+#include "cli/tool.h"
 
 /* For the table of a command that opens such files. */
 #define STORE_KEY_OPTION(tool)                                                                     \

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "tools/common/printable.h"
+#include "cli/printable.h"
 #include "tools/columba/encryption/secure_device.h"
 
 /* The authorization is no option: every user of the machine can read those. */

@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "tools/common/printable.h"
+#include "cli/printable.h"
 #include "tools/columba/encryption/qr_code.h"
 #include "tools/columba/encryption/secure_device.h"
 

@@ -28,11 +28,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "tools/import/chat_options.h"
-#include "tools/import/chat_reading.h"
+#include "cli/progress.h"
 #include "tools/columba/columba_commands.h"
 #include "tools/common/envelope.h"
-#include "tools/common/progress.h"
+#include "tools/import/chat_options.h"
+#include "tools/import/chat_reading.h"
 #include "tools/records/file_lines.h"
 #include "tools/records/full_export.h"
 

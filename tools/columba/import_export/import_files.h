@@ -9,8 +9,8 @@
 #ifndef COLUMBA_TOOLS_IMPORT_FILES_H
 #define COLUMBA_TOOLS_IMPORT_FILES_H
 
+#include "cli/tool.h"
 #include "tools/common/flight.h"
-#include "tools/common/tool.h"
 #include "tools/import/chat_log.h"
 
 struct import_files {

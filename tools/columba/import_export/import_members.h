@@ -4,7 +4,7 @@
 #ifndef COLUMBA_TOOLS_IMPORT_MEMBERS_H
 #define COLUMBA_TOOLS_IMPORT_MEMBERS_H
 
-#include "tools/common/tool.h"
+#include "cli/tool.h"
 #include "tools/import/chat_log.h"
 
 /* A conversation's users, by where they stand. Each is an object whose keys are names. */

@@ -6,8 +6,8 @@
 #ifndef COLUMBA_TOOLS_IMPORT_NAMES_H
 #define COLUMBA_TOOLS_IMPORT_NAMES_H
 
+#include "cli/tool.h"
 #include "tools/common/flight.h"
-#include "tools/common/tool.h"
 #include "tools/import/chat_log.h"
 
 /* Runs chat_align on the log's current part, with the stored names. False: failed (reported). */

@@ -9,7 +9,7 @@
 #ifndef COLUMBA_TOOLS_IMPORT_OVERLAPS_H
 #define COLUMBA_TOOLS_IMPORT_OVERLAPS_H
 
-#include "tools/common/tool.h"
+#include "cli/tool.h"
 #include "tools/import/chat_log.h"
 
 /* The conversation's field that holds chat_settings.source. */

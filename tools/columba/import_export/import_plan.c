@@ -2,8 +2,8 @@
 
 #include <inttypes.h>
 
+#include "cli/progress.h"
 #include "tools/columba/import_export/import_names.h"
-#include "tools/common/progress.h"
 #include "tools/import/chat_options.h"
 
 bool import_plan_align(struct import_plan *plan)

@@ -5,7 +5,7 @@
 #ifndef COLUMBA_TOOLS_IMPORT_PROFILES_H
 #define COLUMBA_TOOLS_IMPORT_PROFILES_H
 
-#include "tools/common/tool.h"
+#include "cli/tool.h"
 #include "tools/import/chat_log.h"
 
 /* `out_count`: how many were merged. False: failed (reported). */

@@ -12,7 +12,7 @@
 #ifndef COLUMBA_TOOLS_IMPORT_REPEATS_H
 #define COLUMBA_TOOLS_IMPORT_REPEATS_H
 
-#include "tools/common/tool.h"
+#include "cli/tool.h"
 #include "tools/import/chat_log.h"
 
 /* --overlap: what becomes of lines that look new, but are like stored messages. */

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "base/assert.h"
-#include "tools/common/printable.h"
+#include "cli/printable.h"
 
 static bool name_write(const struct tool *tool, FILE *out, const char *name)
 {

@@ -6,8 +6,8 @@
 
 #include "base/assert.h"
 #include "base/name.h"
+#include "cli/progress.h"
 #include "tools/common/flight.h"
-#include "tools/common/progress.h"
 #include "tools/import/table/row_file.h"
 
 /* A call has one row, so it takes many calls to fill the nodes' commit batches. */

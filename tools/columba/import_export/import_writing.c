@@ -6,13 +6,13 @@
 #include <string.h>
 #include <time.h>
 
+#include "cli/progress.h"
 #include "proto/change.h"
 #include "proto/pair.h"
 #include "tools/columba/import_export/import_files.h"
 #include "tools/columba/import_export/import_overlaps.h"
 #include "tools/columba/import_export/import_profiles.h"
 #include "tools/columba/import_export/import_states.h"
-#include "tools/common/progress.h"
 #include "tools/import/alignment/chat_history.h"
 #include "tools/import/chat_columns.h"
 #include "tools/import/chat_options.h"

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "tools/common/progress.h"
+#include "cli/progress.h"
 
 /* That are being linked at once. */
 #define OPENING_MAX 128u

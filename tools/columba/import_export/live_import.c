@@ -6,10 +6,10 @@
 #include <string.h>
 #include <time.h>
 
-#include "tools/common/flight.h"
+#include "cli/progress.h"
 #include "tools/columba/import_export/import_members.h"
 #include "tools/columba/import_export/live_devices.h"
-#include "tools/common/progress.h"
+#include "tools/common/flight.h"
 
 #define CALLS_MAX 64u
 #define BYTES_MAX (8u << 20)

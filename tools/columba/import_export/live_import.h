@@ -12,8 +12,8 @@
 #ifndef COLUMBA_CLIENT_TOOLS_LIVE_IMPORT_H
 #define COLUMBA_CLIENT_TOOLS_LIVE_IMPORT_H
 
+#include "cli/tool.h"
 #include "tools/import/chat_log.h"
-#include "tools/common/tool.h"
 
 struct live_options {
     uint64_t rate_per_s;  /* 0: as fast as the nodes take them */

@@ -6,8 +6,8 @@
 #ifndef COLUMBA_TOOLS_MEMBER_STATES_H
 #define COLUMBA_TOOLS_MEMBER_STATES_H
 
+#include "cli/tool.h"
 #include "tools/common/flight.h"
-#include "tools/common/tool.h"
 #include "tools/import/table/chat_state.h"
 
 /* Starts as zero but for the first three. */

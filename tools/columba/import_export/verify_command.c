@@ -15,18 +15,18 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "tools/import/chat_columns.h"
-#include "tools/import/chat_log.h"
-#include "tools/import/chat_options.h"
+#include "cli/progress.h"
 #include "tools/columba/columba_commands.h"
 #include "tools/columba/import_export/import_members.h"
 #include "tools/columba/import_export/import_names.h"
 #include "tools/columba/import_export/import_rows.h"
 #include "tools/columba/import_export/verify_states.h"
-#include "tools/import/alignment/chat_history.h"
-#include "tools/import/chat_presence.h"
 #include "tools/common/flight.h"
-#include "tools/common/progress.h"
+#include "tools/import/alignment/chat_history.h"
+#include "tools/import/chat_columns.h"
+#include "tools/import/chat_log.h"
+#include "tools/import/chat_options.h"
+#include "tools/import/chat_presence.h"
 
 /* Conversations read at once; each has one page under way. */
 #define CALLS_MAX 16u

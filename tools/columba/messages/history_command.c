@@ -19,10 +19,10 @@
 #include <string.h>
 
 #include "base/slice.h"
-#include "tools/import/chat_reading.h"
+#include "cli/printable.h"
 #include "tools/columba/columba_commands.h"
 #include "tools/common/envelope.h"
-#include "tools/common/printable.h"
+#include "tools/import/chat_reading.h"
 
 #define LIMIT_DEFAULT 50
 /* All are held in memory before they are printed; `export` writes any number. */

@@ -8,8 +8,8 @@
  */
 #include <stdio.h>
 
+#include "cli/printable.h"
 #include "tools/columba/columba_commands.h"
-#include "tools/common/printable.h"
 
 static const char *status_name(enum columba_receipt_status status)
 {

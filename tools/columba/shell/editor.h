@@ -2,7 +2,7 @@
 #ifndef COLUMBA_TOOLS_COLUMBA_SHELL_EDITOR_H
 #define COLUMBA_TOOLS_COLUMBA_SHELL_EDITOR_H
 
-#include "tools/common/tool.h"
+#include "cli/tool.h"
 
 struct editor;
 

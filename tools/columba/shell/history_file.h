@@ -9,7 +9,7 @@
 
 #include <histedit.h>
 
-#include "tools/common/tool.h"
+#include "cli/tool.h"
 
 /* As many as bash users commonly keep. */
 #define HISTORY_LINES_MAX 1000

@@ -10,7 +10,7 @@
 
 #include <stddef.h>
 
-#include "tools/common/tool.h"
+#include "cli/tool.h"
 
 /* The largest message body, and as much again for its options and escapes. */
 #define SHELL_LINE_MAX_BYTES (128U * 1024U)

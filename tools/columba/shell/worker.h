@@ -9,7 +9,7 @@
 
 #include <sys/types.h>
 
-#include "tools/common/tool.h"
+#include "cli/tool.h"
 
 struct worker {
     struct tool *shell;

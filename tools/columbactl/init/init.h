@@ -14,7 +14,7 @@
 #ifndef COLUMBA_CLIENT_TOOLS_INIT_H
 #define COLUMBA_CLIENT_TOOLS_INIT_H
 
-#include "tools/common/tool.h"
+#include "cli/tool.h"
 
 enum tool_exit init_run(struct tool *tool, int argc, const char **argv);
 

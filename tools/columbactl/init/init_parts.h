@@ -10,7 +10,7 @@
 #define COLUMBA_CLIENT_TOOLS_INIT_PARTS_H
 
 #include "base/host_name.h"
-#include "tools/common/tool.h"
+#include "cli/tool.h"
 
 #define INIT_GATEWAY_PORT 7480U
 #define INIT_WEB_PORT 8080U

@@ -5,14 +5,14 @@
 #include <string.h>
 #include <xxhash.h>
 
-#include "tools/import/chat_columns.h"
-#include "tools/import/chat_options.h"
+#include "cli/progress.h"
 #include "tools/import/alignment/chat_drift.h"
 #include "tools/import/alignment/chat_history.h"
 #include "tools/import/alignment/chat_places.h"
 #include "tools/import/alignment/chat_renames.h"
+#include "tools/import/chat_columns.h"
+#include "tools/import/chat_options.h"
 #include "tools/import/text_buffer.h"
-#include "tools/common/progress.h"
 
 struct alignment {
     struct tool *tool;

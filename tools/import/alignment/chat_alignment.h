@@ -10,9 +10,9 @@
 #ifndef COLUMBA_CLIENT_TOOLS_CHAT_ALIGNMENT_H
 #define COLUMBA_CLIENT_TOOLS_CHAT_ALIGNMENT_H
 
-#include "tools/import/chat_log.h"
+#include "cli/tool.h"
 #include "tools/common/flight.h"
-#include "tools/common/tool.h"
+#include "tools/import/chat_log.h"
 
 /* False: the cluster could not be asked (said). */
 bool chat_align(struct chat_log *log, struct tool *tool, struct flight *flight);

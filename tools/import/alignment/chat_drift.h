@@ -8,7 +8,7 @@
 #ifndef COLUMBA_TOOLS_IMPORT_CHAT_DRIFT_H
 #define COLUMBA_TOOLS_IMPORT_CHAT_DRIFT_H
 
-#include "tools/common/tool.h"
+#include "cli/tool.h"
 #include "tools/import/chat_log.h"
 
 /* Adds the number of lines that it has corrected to `*corrected`. False: failed (reported). */

@@ -4,7 +4,7 @@
 #ifndef COLUMBA_TOOLS_IMPORT_CHAT_HISTORY_H
 #define COLUMBA_TOOLS_IMPORT_CHAT_HISTORY_H
 
-#include "tools/common/tool.h"
+#include "cli/tool.h"
 #include "tools/import/chat_log.h"
 
 /* The last possible id before this time. */
