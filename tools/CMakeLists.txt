@@ -1,6 +1,5 @@
 add_subdirectory(screen)
 add_subdirectory(chat)
-add_subdirectory(convert)
 
 # The programs of the command line, on top of the shared library as any other program.
 columba_library(columba_tool

@@ -1,7 +1,7 @@
 #include <stdarg.h>
 #include <stdlib.h>
 
-#include "tools/convert/convert.h"
+#include "node/upgrade/convert/convert.h"
 
 #define EXIT_FAILED 2
 

@@ -10,7 +10,7 @@
 #include <xxhash.h>
 
 #include "base/name.h"
-#include "tools/convert/convert.h"
+#include "node/upgrade/convert/convert.h"
 #include "proto/pair.h"
 
 #define REPLACEMENT 0xfffdu

@@ -7,7 +7,7 @@
  * Not content_decode, which applies today's limits on names and times.
  */
 #include "base/bytes.h"
-#include "tools/convert/convert.h"
+#include "node/upgrade/convert/convert.h"
 
 #define OLD_CONTENT_FORMAT 1u
 #define OLD_CONTENT_SEALED 1u

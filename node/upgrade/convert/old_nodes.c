@@ -15,7 +15,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-#include "tools/convert/convert.h"
+#include "node/upgrade/convert/convert.h"
 #include "node/store/rocksdb/hooks/rocksdb_merge.h"
 #include "node/store/row/row.h"
 

@@ -5,7 +5,7 @@
 #include <inttypes.h>
 #include <time.h>
 
-#include "tools/convert/convert.h"
+#include "node/upgrade/convert/convert.h"
 
 /* Several times takeover_delay, after which a replica finishes a fan-out that was cut short. */
 #define PATIENCE_MS 60000

@@ -1,4 +1,4 @@
-#include "tools/convert/convert.h"
+#include "node/upgrade/convert/convert.h"
 
 struct columba_future *call_wait(struct columba_future *future, const char *conversation)
 {

@@ -1,10 +1,10 @@
-#include "tools/convert/scratch.h"
+#include "node/upgrade/convert/scratch.h"
 
 #include <stdarg.h>
 
 #include "base/arena.h"
 #include "base/assert.h"
-#include "tools/convert/convert.h"
+#include "node/upgrade/convert/convert.h"
 #include "node/store/row/row.h"
 
 /* Two versions of the largest row and their merge, with room to spare. */

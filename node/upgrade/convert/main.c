@@ -5,7 +5,7 @@
 
 #include "base/repeated_options.h"
 #include "client/runtime/library.h"
-#include "tools/convert/convert.h"
+#include "node/upgrade/convert/convert.h"
 
 #define EXIT_USAGE 1
 /* A node of the new cluster may restart meanwhile. */

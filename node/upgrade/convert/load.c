@@ -4,7 +4,7 @@
  */
 #include "base/arena.h"
 #include "base/bytes.h"
-#include "tools/convert/convert.h"
+#include "node/upgrade/convert/convert.h"
 #include "proto/pair.h"
 
 /* Rows of a call share a commit; past a few hundred nothing is gained. */

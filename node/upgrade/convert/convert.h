@@ -17,7 +17,7 @@
 
 #include "client/core/seal.h"
 #include "client/include/columba.h"
-#include "tools/convert/scratch.h"
+#include "node/upgrade/convert/scratch.h"
 
 #define CONVERT_KEYS_MAX 16u
 /* Calls in flight: enough to keep the nodes busy while each waits for its disk. */

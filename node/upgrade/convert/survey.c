@@ -7,7 +7,7 @@
  */
 #include <inttypes.h>
 
-#include "tools/convert/convert.h"
+#include "node/upgrade/convert/convert.h"
 
 static void conversations_and_members_name(struct convert *convert)
 {
