@@ -3,7 +3,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>columba</groupId>
   <artifactId>columba-client</artifactId>
-  <version>0.6.0</version>
+  <version>0.7.0</version>
   <description>An end-to-end encrypted Columba device for Kotlin and Java</description>
 
   <properties>

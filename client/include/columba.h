@@ -96,7 +96,7 @@ extern "C" {
 
 /* Of this header; columba_version_number tells the library's. */
 #define COLUMBA_VERSION_MAJOR 0
-#define COLUMBA_VERSION_MINOR 6
+#define COLUMBA_VERSION_MINOR 7
 #define COLUMBA_VERSION_PATCH 0
 #define COLUMBA_VERSION_NUMBER                                                                     \
     (COLUMBA_VERSION_MAJOR * 1000000 + COLUMBA_VERSION_MINOR * 1000 + COLUMBA_VERSION_PATCH)

@@ -6,7 +6,7 @@ name: columba
 
 x-image: &image
   # No registry has it, so Compose builds it for the service `keys`.
-  image: columba:0.6.0
+  image: columba:0.7.0
   # Podman has no driver `local`.
   logging: {driver: json-file, options: {max-size: 20m, max-file: "5"}}
 

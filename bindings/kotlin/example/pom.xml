@@ -15,7 +15,7 @@
     <dependency>
       <groupId>columba</groupId>
       <artifactId>columba-client</artifactId>
-      <version>0.6.0</version>
+      <version>0.7.0</version>
     </dependency>
   </dependencies>
 
