@@ -363,7 +363,7 @@ static void a_file_that_is_not_sealed_anew_says_why(void **state)
     (void)state;
     char lock[96];
     struct columba_file_reseal given = {.size = 1, .path = path, .store_key = one};
-    reseal_fails(given, COLUMBA_ERROR_INVALID, "does not know");
+    reseal_fails(given, COLUMBA_ERROR_INVALID, "a wrong `size`");
     given.size = 0;
     reseal_fails(given, COLUMBA_ERROR_INVALID, "a new store key or passphrase");
     reseal_fails((struct columba_file_reseal){.new_store_key = two}, COLUMBA_ERROR_INVALID,

@@ -747,8 +747,7 @@ static void calls_go_one_at_a_time_and_say_what_is_wrong(void **state)
     struct columba_future *first = columba_archive_sync(store, NULL);
     assert_int_equal(finish(columba_archive_sync(store, NULL)), COLUMBA_ERROR_IN_USE);
     columba_future_destroy(first); /* then it is in nobody's way */
-    const struct columba_call of_a_later_version[8] = {{.size = sizeof(of_a_later_version)}};
-    ENDS(columba_archive_sync(store, of_a_later_version), OK);
+    ENDS(columba_archive_sync(store, &(struct columba_call){0}), OK);
     struct columba_future *last = columba_archive_sync(store, NULL);
     device_closes();
     assert_true(columba_future_is_done(last));
