@@ -51,8 +51,7 @@ static void crowd_adds(void)
             .type = MESSAGE_MEMBERS_CHANGE,
             .members_change = {.conversation = id_of_name(ID_CONVERSATION, slice_of_text("club")),
                                .kind = ACT_ADD,
-                               .called = hlc_of_unix_ms(asked_ms),
-                               .members = &guest,
+                                   .members = &guest,
                                .member_count = 1}};
         race_ask(world, 0, i, &add);
     }
@@ -104,7 +103,8 @@ static bool guest_is_changed(enum act_kind kind, uint64_t asked_ms)
         .members_change = {.conversation = id_of_name(ID_CONVERSATION, slice_of_text("club")),
                            .kind = kind,
                            .members = &guest,
-                           .member_count = 1}};
+                           .member_count = 1,
+                           .called = hlc_of_unix_ms(asked_ms)}};
     done = 0;
     race_ask_by(world, 0, 1, &change, asked_ms);
     race_settle(world);
