@@ -15,6 +15,7 @@
     <kotlin.compiler.apiVersion>2.2</kotlin.compiler.apiVersion>
     <!-- kotlinx-serialization needs this version. -->
     <kotlin.stdlib.version>2.3.20</kotlin.stdlib.version>
+    <okhttp.version>5.5.1</okhttp.version>
     <kotlin.compiler.daemon>false</kotlin.compiler.daemon>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <!-- They need a cluster, which tests/kotlin/run starts. -->
@@ -45,7 +46,14 @@
     <dependency>
       <groupId>com.squareup.okhttp3</groupId>
       <artifactId>okhttp</artifactId>
-      <version>4.12.0</version>
+      <version>${okhttp.version}</version>
+    </dependency>
+    <dependency>
+      <!-- For Maven, the artifact above is empty. Gradle resolves it to Android's classes, which these would duplicate. -->
+      <groupId>com.squareup.okhttp3</groupId>
+      <artifactId>okhttp-jvm</artifactId>
+      <version>${okhttp.version}</version>
+      <optional>true</optional>
     </dependency>
     <dependency>
       <groupId>org.jetbrains.kotlin</groupId>
@@ -89,6 +97,7 @@
           </execution>
         </executions>
         <configuration>
+          <!-- Android applications use these classes. -->
           <jvmTarget>11</jvmTarget>
           <compilerPlugins>
             <plugin>kotlinx-serialization</plugin>
@@ -116,7 +125,7 @@
       </plugin>
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
-        <version>3.6.1</version>
+        <version>3.7.0</version>
       </plugin>
       <plugin>
         <artifactId>maven-jar-plugin</artifactId>
@@ -141,7 +150,7 @@
         <!-- tests/kotlin/build runs its check. -->
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>animal-sniffer-maven-plugin</artifactId>
-        <version>1.29.1</version>
+        <version>1.30.1</version>
         <configuration>
           <signature>
             <groupId>net.sf.androidscents.signature</groupId>
