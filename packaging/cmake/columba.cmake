@@ -13,6 +13,8 @@ target_compile_definitions(columba_options INTERFACE
 if(LINUX)
     # Some linkers write an RPATH by default, which LD_LIBRARY_PATH cannot override.
     target_link_options(columba_options INTERFACE LINKER:--enable-new-dtags)
+    # Each program and library loads only what it calls, not all that base/ may need.
+    target_link_options(columba_options INTERFACE LINKER:--as-needed)
 endif()
 if(COLUMBA_SANITIZE)
     target_compile_options(columba_options INTERFACE

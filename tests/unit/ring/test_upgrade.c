@@ -1,4 +1,4 @@
-/* The rules of a rolling upgrade. The simulator plays them under faults (`--with upgrade`). */
+/* The rules of a rolling upgrade. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -108,20 +108,20 @@ static void the_old_protocol_is_spoken_until_the_new_format_is_active(void **sta
     (void)state;
     const struct formats stored = {NEW, OLD, NEW, OLD};
     const struct formats active = {NEW, OLD, NEW, NEW};
-    assert_int_equal(choose(stored, true, 17, 17), 17);
-    assert_int_equal(choose(stored, true, 17, 18), 17);
-    assert_int_equal(choose(stored, true, 18, 19), 18);
-    assert_int_equal(choose(stored, false, 17, 18), 17);
-    assert_int_equal(choose(stored, false, 18, 18), 0);
-    assert_true(upgrade_admits(&stored, 17));
+    assert_int_equal(choose(stored, true, 21, 21), 21);
+    assert_int_equal(choose(stored, true, 21, 22), 21);
+    assert_int_equal(choose(stored, true, 22, 23), 22);
+    assert_int_equal(choose(stored, false, 21, 22), 21);
+    assert_int_equal(choose(stored, false, 22, 22), 0);
+    assert_true(upgrade_admits(&stored, 21));
 
-    assert_int_equal(choose(active, true, 17, 17), 0);
-    assert_int_equal(choose(active, true, 17, 19), 18);
-    assert_int_equal(choose(active, false, 17, 17), 17);
-    assert_int_equal(choose(active, false, 1, 99), 18);
-    assert_int_equal(choose(active, false, 1, 16), 0);
-    assert_int_equal(choose(active, false, 18, 17), 0);
-    assert_false(upgrade_admits(&active, 17));
+    assert_int_equal(choose(active, true, 21, 21), 0);
+    assert_int_equal(choose(active, true, 21, 23), 22);
+    assert_int_equal(choose(active, false, 21, 21), 21);
+    assert_int_equal(choose(active, false, 1, 99), 22);
+    assert_int_equal(choose(active, false, 1, 20), 0);
+    assert_int_equal(choose(active, false, 22, 21), 0);
+    assert_false(upgrade_admits(&active, 21));
 }
 
 static void gossiped_formats_keep_their_bytes_and_nonsense_counts_as_the_oldest(void **state)

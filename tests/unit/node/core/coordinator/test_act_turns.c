@@ -51,7 +51,7 @@ static void crowd_adds(void)
             .type = MESSAGE_MEMBERS_CHANGE,
             .members_change = {.conversation = id_of_name(ID_CONVERSATION, slice_of_text("club")),
                                .kind = ACT_ADD,
-                                   .members = &guest,
+                               .members = &guest,
                                .member_count = 1}};
         race_ask(world, 0, i, &add);
     }

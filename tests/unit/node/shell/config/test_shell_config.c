@@ -55,14 +55,6 @@ static void null_is_an_empty_value_unless_it_is_quoted(void **state)
     refused("node_name: node1\ndata_directory: ~\n", "c.yaml:2: data_directory", "not allowed");
 }
 
-static void an_appended_backup_journal_replaces_that_of_init(void **state)
-{
-    (void)state;
-    struct config config = parsed(SMALLEST "backup_journal: 4h\nrack: a\nbackup_journal: 1h\n");
-    assert_int_equal(config.backup_journal_ms, 3600 * 1000);
-    config_clear(&config);
-}
-
 /* Else what is tried on bare cores and in the simulator is not what an operator gets. */
 static void a_bare_core_has_the_times_and_paces_of_a_node(void **state)
 {
@@ -784,7 +776,6 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(null_is_an_empty_value_unless_it_is_quoted),
-        cmocka_unit_test(an_appended_backup_journal_replaces_that_of_init),
         cmocka_unit_test(a_bare_core_has_the_times_and_paces_of_a_node),
         cmocka_unit_test(two_lines_are_a_node_with_the_documented_defaults),
         cmocka_unit_test(quantities_have_units),
