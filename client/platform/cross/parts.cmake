@@ -14,7 +14,9 @@ set(host_windows ${native} platform/windows)
 set(host_macos ${native} platform/posix platform/apple)
 set(host_phones ${gateway_only} platform/hosted platform/unicode platform/posix platform/apple
     platform/linux)
-set(client_folders core runtime calls calls/login calls/tables database files ${host_${SYSTEM}} bridge
+# The host comes first. Zig lists its libc before all objects, so the linker would take from there
+# any file call that the host has not defined yet.
+set(client_folders ${host_${SYSTEM}} core runtime calls calls/login calls/tables database files bridge
     secure secure/attachments secure/device_lists secure/groups secure/messages secure/recovery
     secure/reports
     store store/archive store/chat store/lists store/queue)
