@@ -112,6 +112,24 @@ static void of_what_the_nodes_tell_the_furthest_counts_in_either_order(void **st
     }
 }
 
+/* Releases before 0.4.0 archived no proofs. */
+static void an_entry_without_proofs_leaves_those_of_the_same_texts(void **state)
+{
+    (void)state;
+    const struct message_history_row archived =
+        row_of((struct version){.text = "hi", .edit = "b", .edit_number = 1});
+    struct message_history_row proven = archived;
+    proven.proof = slice_of_text("of hi");
+    proven.edit_proof = slice_of_text("of b");
+    const struct message_history_row *rows[] = {&archived, &proven};
+    for (size_t older = 0; older < 2; older++) {
+        struct message_history_row merged;
+        assert_true(row_merge_opened(rows[older], rows[1 - older], true, &arena, &merged));
+        assert_true(slice_equal(merged.proof, proven.proof));
+        assert_true(slice_equal(merged.edit_proof, proven.edit_proof));
+    }
+}
+
 static void what_was_opened_stays_until_something_later_is(void **state)
 {
     (void)state;
@@ -357,6 +375,7 @@ int test_store_rows(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(of_what_the_nodes_tell_the_furthest_counts_in_either_order),
+        TEST(an_entry_without_proofs_leaves_those_of_the_same_texts),
         TEST(what_was_opened_stays_until_something_later_is),
         TEST(an_entry_tells_the_nodes_nothing_and_opens_in_its_place_alone),
         TEST(without_memory_there_is_no_merge_rather_than_one_without_reactions),

@@ -363,6 +363,7 @@ static void a_scan_that_was_saved_without_notes_is_repeated(void **state)
     subject_writes_late();
     for (uint16_t node = 0; node < RACE_NODES; node++) {
         race_restart(world, node, true, 0);
+        assert_true(race_core(world, node)->erase.batch->pass.token > 0);
     }
     only_the_subject_is_erased();
 }
