@@ -251,8 +251,10 @@ def a_change_waits_for_the_key_of_its_message() -> None:
 
 
 def gaps_are_filled_on_request() -> None:
-    """Beyond the epochs that a device keeps keys for, with this library and with the release."""
+    """Beyond the epochs that a device keeps keys for, with checkpoints and, as before 0.6.0, without."""
     upgraded = first_device("ulla", RELEASED)
+    upgraded.sql("checkpoint", "CREATE TRIGGER old BEFORE INSERT ON checkpoint"
+                               " BEGIN SELECT RAISE(IGNORE); END")
     phone = first_device("gina")
     first_device("gus").close()
     key = back_up(upgraded)
@@ -279,6 +281,7 @@ def gaps_are_filled_on_request() -> None:
     upgraded.close()
     upgraded.bridge = BRIDGE
     upgraded.open()
+    assert "missed" not in upgraded.texts("news")
     upgraded("joinArchive", recoveryKey=key)
     has_recovered = "missed" in upgraded.texts("news")
     assert (has_synced, has_recovered) == (True, True), (has_synced, has_recovered)
