@@ -6,14 +6,14 @@ ends with 0 if that is done, 1 for wrong usage or configuration, and 2 if it has
   $ columbad --version
   columbad \d+\.\d+\.\d+ (re)
   Protocol: \d+ to \d+ (re)
-  Cluster format: 19 to 23
+  Cluster format: 23 to 23
   $ columbad
   ! columbad: --config FILE must be given
   ! Usage: columbad [-?] [-c|--config=FILE] [--rebuild] [--accept-data-loss]
   !         [--check-config] [--print-config] [--dry-run]
   !         [--check-data=DIRECTORY] [--check-audit=FILE] [--restore=DIRECTORY]
-  !         [--label=LABEL] [--until=TIME] [--accept-new-key] [--version]
-  !         [-?|--help] [--usage]
+  !         [--label=LABEL] [--until=TIME] [--accept-new-key] [--upgrade-data]
+  !         [--version] [-?|--help] [--usage]
   [1]
 
 The help is grouped by task and fits in 80 columns.
@@ -48,6 +48,11 @@ The help is grouped by task and fits in 80 columns.
                                    backups
         --accept-new-key           restore under another cluster key, which
                                    locks out all existing identities
+  
+  Upgrade old data and exit:
+        --upgrade-data             raise the data of a stopped cluster's node to
+                                   a format that this release runs; the older
+                                   release cannot open it afterwards
   
   About this program:
         --version                  print the version
@@ -90,13 +95,13 @@ What it does not understand it does not do, nor only one of two things that it i
   ! columbad: --until: restores a whole cluster, so it cannot be combined with --label or --rebuild
   [1]
   $ briefly -c a.yaml --restore backups --dry-run
-  ! columbad: give only one of --check-config, --dry-run, --print-config, --check-data, --check-audit and --restore
+  ! columbad: give only one of --check-config, --dry-run, --print-config, --check-data, --check-audit, --restore and --upgrade-data
   [1]
   $ briefly -c a.yaml --check-config --print-config
-  ! columbad: give only one of --check-config, --dry-run, --print-config, --check-data, --check-audit and --restore
+  ! columbad: give only one of --check-config, --dry-run, --print-config, --check-data, --check-audit, --restore and --upgrade-data
   [1]
   $ briefly --check-data data --check-audit audit
-  ! columbad: give only one of --check-config, --dry-run, --print-config, --check-data, --check-audit and --restore
+  ! columbad: give only one of --check-config, --dry-run, --print-config, --check-data, --check-audit, --restore and --upgrade-data
   [1]
 
 --check-config names the file, and the line where there is one. A node needs an identity, or leave to
@@ -107,15 +112,10 @@ go without.
   [1]
   $ printf '%s\n' 'node_name: a' 'data_directory: data' 'num_tokens: 3' >a.yaml
   $ columbad -c a.yaml --check-config
-  ! columbad: warning: a.yaml: this node has no identity, so every local user can read and write all data. Set `identity`, or confirm this with `insecure_listen: true`
-  ! a.yaml: the configuration is valid
-  $ cp a.yaml first.yaml; echo 'identity: ""' >>a.yaml
-  $ columbad -c a.yaml --check-config
   ! columbad: a.yaml: this node has no identity. Run `columbactl keys init` once per cluster, then `columbactl keys node a`, and set `identity` to the file. For unencrypted, unauthenticated connections on loopback, set `insecure_listen: true` instead
   [1]
   $ columbad -c a.yaml >said
   [1]
-  $ mv first.yaml a.yaml
   $ with() { cat a.yaml >b.yaml; printf '%s\n' "$@" >>b.yaml; }
   $ with 'identity: a.node'; columbad -c b.yaml --check-config
   ! columbad: b.yaml: identity a.node: No such file or directory

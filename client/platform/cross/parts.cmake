@@ -14,9 +14,7 @@ set(host_windows ${native} platform/windows)
 set(host_macos ${native} platform/posix platform/apple)
 set(host_phones ${gateway_only} platform/hosted platform/unicode platform/posix platform/apple
     platform/linux)
-# The host comes first. Zig lists its libc before all objects, so the linker would take from there
-# any file call that the host has not defined yet.
-set(client_folders ${host_${SYSTEM}} core runtime calls calls/login calls/tables database files bridge
+set(client_folders core runtime calls calls/login calls/tables database files ${host_${SYSTEM}} bridge
     secure secure/attachments secure/device_lists secure/groups secure/messages secure/recovery
     secure/reports
     store store/archive store/chat store/lists store/queue)
@@ -41,5 +39,11 @@ function(columba_files out)
         list(TRANSFORM unused REPLACE ".+" "${ROOT}/ring/\\0.c")
         list(REMOVE_ITEM files ${unused})
     endif()
+    # Zig lists its libc before all objects, so the linker would take from there any file call that
+    # the host's objects have not defined yet.
+    set(host ${files})
+    list(FILTER host INCLUDE REGEX "/client/platform/")
+    list(PREPEND files ${host})
+    list(REMOVE_DUPLICATES files)
     set(${out} ${files} PARENT_SCOPE)
 endfunction()

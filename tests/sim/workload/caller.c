@@ -250,14 +250,21 @@ static void time_is_up(void *context, uint64_t request_id)
     }
 }
 
-/* As the library does, with the time that the response names.
- * Where there are faults, the workloads deal with the error themselves. */
-static bool overtaken_repeat(struct caller *caller, struct call *call, const struct message *answer)
+static bool is_overtaken(const struct message *answer)
 {
-    if (!is_unhindered(caller->world, call) || answer->type != MESSAGE_STATUS ||
-        answer->status.error != ERR_TOO_LATE ||
-        !slice_equal(answer->status.text, slice_of_text(CALL_OVERTAKEN_TEXT))) {
-        return false;
+    return answer->type == MESSAGE_STATUS && answer->status.error == ERR_TOO_LATE &&
+           slice_equal(answer->status.text, slice_of_text(CALL_OVERTAKEN_TEXT));
+}
+
+/* The library repeats the call with the time that the response names, until its time is up. Where
+ * there are faults, a caller's time is up at once, so that the workloads meet both outcomes. */
+static void overtaken_handle(struct caller *caller, struct call *call, const struct message *answer)
+{
+    if (!is_unhindered(caller->world, call)) {
+        struct message timeout = *answer;
+        timeout.status.error = ERR_TIMEOUT;
+        call_end(caller, call, &timeout);
+        return;
     }
     struct message request;
     (void)caller_frame_decode(slice_of(call->bytes, call->size), &caller->arena, &request);
@@ -273,7 +280,6 @@ static bool overtaken_repeat(struct caller *caller, struct call *call, const str
     schedule_after(&caller->world->schedule, CALLER_UNHINDERED_MAX_US, time_is_up, caller,
                    call->request_id);
     send_waiting(caller, call->host);
-    return true;
 }
 
 static void take_answer(struct caller *caller, const struct frame *frame,
@@ -284,7 +290,9 @@ static void take_answer(struct caller *caller, const struct frame *frame,
         struct call *call = container_of(node, struct call, node);
         if (call->request_id == frame->request_id) {
             check_answer(caller, call, answer);
-            if (!overtaken_repeat(caller, call, answer)) {
+            if (is_overtaken(answer)) {
+                overtaken_handle(caller, call, answer);
+            } else {
                 call_end(caller, call, answer);
             }
             return;

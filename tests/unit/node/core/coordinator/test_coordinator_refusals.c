@@ -54,12 +54,12 @@ static void an_act_that_makes_no_sense_is_told_why(void **state)
         {at_level(CONSISTENCY_SERIAL, SET(.retention_s = 1)), ERR_INVALID,
          "the consistency level is not one of ONE, TWO, THREE, QUORUM, ALL, LOCAL_ONE, "
          "LOCAL_QUORUM, EACH_QUORUM"},
-        {SET(.retention_s = 1), ERR_TIMEOUT,
+        {SET(.retention_s = 1, .called = 1), ERR_TOO_LATE,
          "what this call would change was changed after the call was made, so nothing was written: "
          "make a new call"}};
     world_begin();
     done(N1, creating("club", "", "ann"));
-    world.clock = hlc_of_unix_ms(stage_unix_ms(world.stage) - CALM_MS);
+    done(N1, SET(.retention_s = 2));
     assert_refused(cases, COUNT_OF(cases));
 }
 
