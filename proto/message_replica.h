@@ -332,14 +332,16 @@ struct message_repair_note {
     bool holds_hints;    /* for the receiver */
     struct slice doubts; /* ([first token u64][last token u64])* */
     struct slice
-        times;    /* ([first token u64][last token u64][binding u64][through, Unix ms u64])* */
-    bool is_full; /* the sender's disk */
+        times;       /* ([first token u64][last token u64][binding u64][through, Unix ms u64])* */
+    bool is_full;    /* the sender's disk */
+    bool is_settled; /* in a response: so is every write that the sender has coordinated */
 };
 #define REPAIR_NOTE_FIELDS(F)                                                                      \
     F(U64, epoch)                                                                                  \
     F(U64, crashed_start)                                                                          \
     F(BOOL, is_rebuilding)                                                                         \
-    F(BOOL, is_disabled) F(BOOL, holds_hints) F(BYTES, doubts) F(BYTES, times) F(BOOL, is_full)
+    F(BOOL, is_disabled)                                                                           \
+    F(BOOL, holds_hints) F(BYTES, doubts) F(BYTES, times) F(BOOL, is_full) F(BOOL, is_settled)
 
 /* What do the logs of all users of a range of tokens hold? Both must be replicas of all of it. */
 struct message_logs_read {

@@ -427,6 +427,7 @@ static const struct message sample_messages[] = {
                      .is_rebuilding = true,
                      .is_disabled = true,
                      .is_full = true,
+                     .is_settled = true,
                      .holds_hints = true,
                      .doubts = TEXT("doubts"),
                      .times = TEXT("times")}},

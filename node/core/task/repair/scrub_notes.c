@@ -9,6 +9,7 @@
 #include "node/core/state.h"
 #include "node/core/task/repair/scrub_row.h"
 #include "node/core/task/repair/scrub_state.h"
+#include "node/core/task/repair/write_ring.h"
 
 #define DOUBT_BYTES (2 * sizeof(uint64_t))
 #define TIME_BYTES (4 * sizeof(uint64_t))
@@ -16,8 +17,10 @@
 #define ENTRIES_MAX 4096U
 /* A peer that is still up has run until at least this long ago. */
 #define STALL_MAX_MS 60000U
-/* Of a coordinator's last writes. More are worth a note, whose response shows them settled. */
+/* Of the last writes. More are worth a note, whose response shows them settled. */
 #define UNSETTLED_MAX 1024U
+/* Without a write for so long, or for repair_pause, a node is idle. */
+constexpr uint32_t IDLE_MS = 1000;
 /* Hints on a node that is down are given up after so many times repair_pause: enough for a reboot.
  */
 #define HINTS_AWAITED_PAUSES 10U
@@ -34,6 +37,47 @@ struct received_note {
     uint16_t node;
     struct answer_to to;
 };
+
+/* ---- settling the writes of an idle node ---- */
+
+/* A write's operation lasts until each replica has the write, or a hint or a doubt stands for it.
+ */
+static bool own_writes_are_settled(const struct core *core)
+{
+    uint32_t notes = 0;
+    for (uint16_t node = 0; node < core->cluster.peer_count; node++) {
+        notes += core->repair.scrub->peers[node].is_note_in_flight ? 1 : 0;
+    }
+    const bool is_durable = !core->batch.has_writes && core->batch.durable + 1 == core->batch.open;
+    return core->ops.running == notes && is_durable && !core->disk_is_full &&
+           !core->repair.doubts->has_unsaved;
+}
+
+static bool ring_is_worth_emptying(const struct core *core)
+{
+    const struct recent_tokens *ring = &core->repair.doubts->recent[core->cluster.self];
+    return ring->count > UNSETTLED_MAX &&
+           core->now_ms >= recent_tokens_used_ms(ring) + MIN(core->config.repair_pause_ms, IDLE_MS);
+}
+
+static bool has_unsettled_writes(const struct core *core, uint16_t node)
+{
+    const struct recent_tokens *recent = &core->repair.doubts->recent[node];
+    return recent_tokens_first(recent) < recent->count;
+}
+
+static void ring_poll(struct core *core)
+{
+    if (!ring_is_worth_emptying(core) || !own_writes_are_settled(core)) {
+        return;
+    }
+    for (uint16_t node = 0; node < core->cluster.peer_count; node++) {
+        if (node != core->cluster.self && has_unsettled_writes(core, node)) {
+            return;
+        }
+    }
+    write_ring_empty(core);
+}
 
 /* ---- reading a note ---- */
 
@@ -216,7 +260,11 @@ static struct message *note_make(struct core *core, uint16_t node)
 static void note_answer(struct core *core, uint16_t node, const struct answer_to *to)
 {
     struct scrub_peer *peer = &core->repair.scrub->peers[node];
-    mail_answer(core, to, note_make(core, node));
+    struct message *message = note_make(core, node);
+    if (message != nullptr) {
+        message->repair_note.is_settled = own_writes_are_settled(core);
+    }
+    mail_answer(core, to, message);
     peer->told_hints |= holds_hints(core, node);
     peer->told_full |= core->disk_is_full;
 }
@@ -311,7 +359,11 @@ static void note_answered(struct core *core, struct op *op, uint16_t node,
     }
     note_apply(core, node, &message->repair_note);
     doubts_settle(core, node, sent->sent_ms);
+    if (message->repair_note.is_settled && ring_is_worth_emptying(core)) {
+        recent_tokens_settle(&core->repair.doubts->recent[node], sent->sent_ms);
+    }
     note_end(core, op);
+    ring_poll(core);
 }
 
 /* Doubts gather for a pause, so that a partition that keeps missing writes is sent once. */
@@ -373,6 +425,9 @@ static void note_send(struct core *core, uint16_t node)
 static bool has_writes_to_settle(const struct core *core, uint16_t node)
 {
     const struct recent_tokens *recent = &core->repair.doubts->recent[node];
+    if (ring_is_worth_emptying(core) && has_unsettled_writes(core, node)) {
+        return true;
+    }
     return recent->count - recent_tokens_first(recent) > UNSETTLED_MAX &&
            core->now_ms >= recent_tokens_used_ms(recent) + doubts_settling_ms(core);
 }
@@ -447,4 +502,5 @@ void scrub_notes_poll(struct core *core)
             note_send(core, node);
         }
     }
+    ring_poll(core);
 }

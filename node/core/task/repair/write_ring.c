@@ -89,6 +89,23 @@ void write_ring_batch_close(struct core *core)
     }
 }
 
+void write_ring_empty(struct core *core)
+{
+    COLUMBA_ASSERT(!core->repair.doubts->has_unsaved);
+    for (unsigned slot = 0; slot < WRITE_RING_SLOTS; slot++) {
+        const struct key_bytes key = slot_key((uint8_t)slot);
+        if (!batch_write(core, EFFECT_REMOVE, key_slice(&key), slice_of(nullptr, 0))) {
+            return; /* what is left only adds needless doubts */
+        }
+    }
+    core->repair.ring_saved = 0;
+    for (uint16_t node = 0; node < core->cluster.peer_count; node++) {
+        struct recent_tokens *recent = &core->repair.doubts->recent[node];
+        recent_tokens_reset(recent);
+        recent_tokens_settle(recent, core->now_ms);
+    }
+}
+
 struct load {
     struct core *core;
     bool is_corrupt;

@@ -508,6 +508,7 @@ static void the_ring_keeps_the_newest_tokens(void **state)
     (void)state;
     const uint32_t batches[] = {1, WRITE_RING_ROW_TOKENS, 2 * WRITE_RING_TOKENS + 5, 100};
     uint32_t count = 0;
+    assert_non_null(op_begin(core_of(first))); /* an idle node would empty the ring */
     for (size_t i = 0; i < sizeof(batches) / sizeof(*batches); i++) {
         fanouts_arrive(first, first, count, batches[i]);
         count += batches[i];
@@ -611,6 +612,73 @@ static void the_writes_of_a_new_process_do_not_settle_those_of_the_last(void **s
     }
     run(2 * DELAY_MS);
     coordinator_vanishes();
+    assert_true(recipient_is_doubted(second, 0));
+}
+
+enum { MANY = 2000 };
+
+/* Only what a coordinator reports can settle its writes now, and not their age. */
+static void write_timeouts_lengthen(void)
+{
+    for (uint16_t node = 0; node < RACE_NODES; node++) {
+        core_of(node)->config.write_timeout_ms = 60 * DELAY_MS;
+        core_of(node)->ops.durations_ms[DEADLINE_WRITE] = 60 * DELAY_MS;
+    }
+}
+
+static void a_crash_of_an_idle_node_costs_no_comparison(void **state)
+{
+    (void)state;
+    write_timeouts_lengthen();
+    for (uint16_t node = 0; node < RACE_NODES; node++) {
+        fanouts_arrive(node, first, 0, WRITE_RING_TOKENS + 1);
+    }
+    run(4 * DELAY_MS);
+    const uint64_t before = core_of(second)->counters.comparisons;
+    crash(first, (struct scrub_start){0});
+    run(5 * DELAY_MS);
+    assert_int_equal(core_of(first)->counters.comparisons, 0);
+    assert_int_equal(core_of(second)->counters.comparisons, before);
+}
+
+static void an_emptied_ring_keeps_the_next_write(void **state)
+{
+    (void)state;
+    fanouts_arrive(second, first, 0, MANY);
+    run(4 * DELAY_MS);
+    fanouts_arrive(second, first, 0, 1);
+    crash(second, (struct scrub_start){0});
+    assert_true(recipient_is_doubted(second, 0));
+    assert_false(recipient_is_doubted(second, MANY - 1));
+}
+
+static void a_write_that_awaits_a_replica_stays_in_the_ring_of_an_idle_node(void **state)
+{
+    (void)state;
+    write_timeouts_lengthen();
+    deaf = third;
+    lost_type = MESSAGE_WRITE;
+    const struct key_bytes key = conversation_create(first);
+    deaf = NODE_NONE;
+    fanouts_arrive(first, first, 0, MANY);
+    fanouts_arrive(second, first, 0, MANY);
+    run(4 * DELAY_MS);
+    assert_false(has(third, key));
+    for (uint16_t node = 0; node < RACE_NODES; node++) {
+        crash(node, (struct scrub_start){0});
+    }
+    assert_true(is_doubted(first, bytes_get_u64_be(key.bytes)));
+    assert_true(is_doubted(second, bytes_get_u64_be(key.bytes)));
+}
+
+static void the_writes_of_a_lost_coordinator_stay_in_the_ring_of_an_idle_node(void **state)
+{
+    (void)state;
+    core_of(second)->config.repair_pause_ms = 60 * DELAY_MS;
+    fanouts_arrive(second, first, 0, MANY);
+    reachable_set(first, false);
+    run(10 * DELAY_MS);
+    crash(second, (struct scrub_start){0});
     assert_true(recipient_is_doubted(second, 0));
 }
 
@@ -874,6 +942,10 @@ int main(void)
         TEST(a_coordinator_lost_after_too_many_writes_makes_a_replica_doubt_everything, scrubbed),
         TEST(a_coordinator_that_outlives_too_many_writes_costs_no_comparison, scrubbed),
         TEST(the_writes_of_a_new_process_do_not_settle_those_of_the_last, scrubbed),
+        TEST(a_crash_of_an_idle_node_costs_no_comparison, scrubbed),
+        TEST(an_emptied_ring_keeps_the_next_write, scrubbed),
+        TEST(a_write_that_awaits_a_replica_stays_in_the_ring_of_an_idle_node, scrubbed),
+        TEST(the_writes_of_a_lost_coordinator_stay_in_the_ring_of_an_idle_node, scrubbed),
         TEST(a_rejected_hint_of_a_fanout_is_a_doubt_of_its_recipients, scrubbed),
         TEST(a_doubt_that_was_handed_over_survives_a_crash, scrubbed),
         TEST(a_crash_with_a_full_disk_doubts_everything, scrubbed),
