@@ -30,7 +30,6 @@ constexpr uint32_t IDLE_MS = 1000;
 struct sent_note {
     uint16_t node;
     uint64_t sent_ms;
-    struct slice doubts;
 };
 
 struct received_note {
@@ -325,13 +324,15 @@ static void note_end(struct core *core, struct op *op)
 {
     const struct sent_note *sent = op->request;
     struct scrub *scrub = core->repair.scrub;
-    COLUMBA_ASSERT(scrub->peers[sent->node].is_note_in_flight);
-    scrub->peers[sent->node].is_note_in_flight = false;
-    if (sent->doubts.size == 0) {
+    struct scrub_peer *peer = &scrub->peers[sent->node];
+    COLUMBA_ASSERT(peer->is_note_in_flight);
+    peer->is_note_in_flight = false;
+    if (peer->sent_doubts.size == 0) {
         core->repair.mending--;
     } else {
         scrub->has_unsaved = true;
     }
+    peer->sent_doubts = slice_of(nullptr, 0);
     op_deadline_clear(op);
     op_end(core, op);
 }
@@ -339,8 +340,9 @@ static void note_end(struct core *core, struct op *op)
 static void note_fail(struct core *core, struct op *op)
 {
     const struct sent_note *sent = op->request;
-    core->repair.scrub->peers[sent->node].is_note_due = true;
-    doubts_read(core, sent->node, sent->doubts);
+    struct scrub_peer *peer = &core->repair.scrub->peers[sent->node];
+    peer->is_note_due = true;
+    doubts_read(core, sent->node, peer->sent_doubts);
     note_end(core, op);
 }
 
@@ -407,11 +409,11 @@ static void note_send(struct core *core, uint16_t node)
     }
     sent->node = node;
     sent->sent_ms = core->now_ms;
-    sent->doubts = doubts_take(core, op, node);
-    if (sent->doubts.size == 0) {
-        core->repair.mending++; /* a drain waits only for doubts, which exist nowhere else */
+    peer->sent_doubts = doubts_take(core, op, node);
+    if (peer->sent_doubts.size == 0) {
+        core->repair.mending++; /* a drain waits only for doubts, which would be compared twice */
     }
-    message->repair_note.doubts = sent->doubts;
+    message->repair_note.doubts = peer->sent_doubts;
     peer->is_note_due = false;
     peer->is_note_in_flight = true;
     peer->told_hints = message->repair_note.holds_hints;

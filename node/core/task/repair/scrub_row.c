@@ -31,6 +31,9 @@ static size_t row_bytes_max(const struct core *core)
     const struct scrub *scrub = core->repair.scrub;
     size_t size = HEAD_BYTES + core->cluster.topology->node_count * NODE_BYTES +
                   (core->repair.doubts->spans.count + SCRUB_WORKERS) * DOUBT_BYTES;
+    for (uint16_t node = 0; node < core->cluster.peer_count; node++) {
+        size += scrub->peers[node].sent_doubts.size;
+    }
     for (uint32_t i = 0; i < scrub->range_count; i++) {
         const struct scrub_range *range = &scrub->ranges[i];
         size +=
@@ -53,7 +56,10 @@ static void doubts_write(const struct core *core, uint16_t node, struct writer *
     }
     const uint32_t begin = token_spans_find(spans, node, 0);
     const uint32_t count = token_spans_count(spans, node);
-    writer_u32(writer, count + running_count);
+    const struct slice sent = core->repair.scrub->peers[node].sent_doubts;
+    COLUMBA_ASSERT(sent.size % DOUBT_BYTES == 0);
+    writer_u32(writer, count + running_count + (uint32_t)(sent.size / DOUBT_BYTES));
+    writer_bytes(writer, sent);
     for (uint32_t i = begin; i < begin + count; i++) {
         writer_u64(writer, spans->all[i].first);
         writer_u64(writer, spans->all[i].last);

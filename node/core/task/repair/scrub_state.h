@@ -81,6 +81,7 @@ struct scrub_peer {
     bool is_note_in_flight;
     bool told_hints;
     bool told_full;
+    struct slice sent_doubts; /* of the note in flight, as it and the saved row encode them */
     uint64_t doubts_due_ms;
 };
 

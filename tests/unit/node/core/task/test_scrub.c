@@ -711,6 +711,27 @@ static void a_doubt_that_was_handed_over_survives_a_crash(void **state)
     assert_true(has(third, key_of(5)));
 }
 
+static void a_doubt_in_a_note_that_was_lost_survives_a_crash(void **state)
+{
+    (void)state;
+    rows_store(second, 5, 1);
+    deaf = third;
+    lost_type = MESSAGE_REPAIR_NOTE;
+    doubts_add(core_of(first), third, token, token);
+    for (unsigned i = 0; core_of(first)->repair.doubts->spans.count > 0; i++) {
+        assert_in_range(i, 0, 1000);
+        run(STEP_MS);
+    }
+    core_of(first)->repair.scrub->must_save = true;
+    run(STEP_MS);
+    assert_false(core_of(first)->repair.scrub->must_save);
+    assert_true(core_of(first)->repair.scrub->peers[third].is_note_in_flight);
+    deaf = NODE_NONE;
+    crash(first, (struct scrub_start){0});
+    run(10 * DELAY_MS);
+    assert_true(has(third, key_of(5)));
+}
+
 static void a_crash_with_a_full_disk_doubts_everything(void **state)
 {
     (void)state;
@@ -948,6 +969,7 @@ int main(void)
         TEST(the_writes_of_a_lost_coordinator_stay_in_the_ring_of_an_idle_node, scrubbed),
         TEST(a_rejected_hint_of_a_fanout_is_a_doubt_of_its_recipients, scrubbed),
         TEST(a_doubt_that_was_handed_over_survives_a_crash, scrubbed),
+        TEST(a_doubt_in_a_note_that_was_lost_survives_a_crash, scrubbed),
         TEST(a_crash_with_a_full_disk_doubts_everything, scrubbed),
         TEST(a_graceful_restart_keeps_the_last_writes_of_a_lost_coordinator, scrubbed),
         TEST(a_dropped_hint_costs_a_comparison_of_its_partition, scrubbed),
