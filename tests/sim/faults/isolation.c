@@ -129,7 +129,8 @@ static void order_run(struct scene *scene)
 static void crash_run(struct scene *scene)
 {
     struct core *core = scene->coordinator->core;
-    if (!log_has_room(core)) {
+    /* The fan-out's operation awaits the other replicas until the crash. */
+    if (!log_has_room(core) || op_begin(core) == nullptr) {
         return;
     }
     scene->inbox.clustering[0]++;
