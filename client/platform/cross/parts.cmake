@@ -39,5 +39,11 @@ function(columba_files out)
         list(TRANSFORM unused REPLACE ".+" "${ROOT}/ring/\\0.c")
         list(REMOVE_ITEM files ${unused})
     endif()
+    # Zig lists its libc before all objects, so the linker would take from there any file call that
+    # the host's objects have not defined yet.
+    set(host ${files})
+    list(FILTER host INCLUDE REGEX "/client/platform/")
+    list(PREPEND files ${host})
+    list(REMOVE_DUPLICATES files)
     set(${out} ${files} PARENT_SCOPE)
 endfunction()
