@@ -303,7 +303,8 @@ static void other_makes(enum columba_error error, const char *words)
 }
 
 #define PLAN "{\"moves\": [{\"share\": 0.125, \"bytes\": 3145728}], \"seconds\": 7}"
-static const struct message welcome = {.type = MESSAGE_WELCOME};
+static const struct message welcome = {.type = MESSAGE_WELCOME,
+                                       .welcome.protocol = PROTOCOL_VERSION_MAX};
 static const struct message plan = {.type = MESSAGE_ADMIN_REPLY,
                                     .admin_reply.json = {(const uint8_t *)PLAN, sizeof PLAN - 1}};
 
