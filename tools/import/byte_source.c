@@ -6,6 +6,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 #include <unistd.h>
 #include <unistr.h>
 
@@ -141,6 +142,19 @@ static ssize_t bytes_read(struct byte_source *source, char *out_bytes, size_t si
 
 /* ---- text ---- */
 
+static void utf8_watch(struct byte_source *source, const char *bytes, size_t size)
+{
+    for (size_t i = 0; i < size && source->may_be_utf8; i++) {
+        ucs4_t character;
+        COLUMBA_ASSERT(source->partial_bytes < sizeof(source->partial));
+        source->partial[source->partial_bytes++] = (uint8_t)bytes[i];
+        const int length = u8_mbtoucr(&character, source->partial, source->partial_bytes);
+        source->may_be_utf8 = length != -1; /* -2: incomplete */
+        source->has_multibyte |= length > 1;
+        source->partial_bytes = length > 0 ? 0 : source->partial_bytes;
+    }
+}
+
 /* Returns how many bytes were added. */
 static ssize_t bytes_fill(struct byte_source *source)
 {
@@ -149,7 +163,10 @@ static ssize_t bytes_fill(struct byte_source *source)
     source->begin = 0;
     const ssize_t got =
         bytes_read(source, source->bytes + source->end, sizeof(source->bytes) - source->end);
-    source->end += got > 0 ? (size_t)got : 0;
+    if (got > 0) {
+        utf8_watch(source, source->bytes + source->end, (size_t)got);
+        source->end += (size_t)got;
+    }
     return got;
 }
 
@@ -195,8 +212,12 @@ static bool text_begin(struct byte_source *source)
         return fail(source, "a compressed file inside an archive: unpack the archive first");
     }
     const char *encoding = mark_take(source);
-    if (!encoding && source->file.settings) {
+    source->has_mark = encoding != nullptr;
+    if (!encoding && source->file.settings && source->file.settings->encoding) {
         encoding = source->file.settings->encoding;
+        source->may_be_utf8 = !source->is_sample && strcasecmp(encoding, "UTF-8") != 0 &&
+                              strcasecmp(encoding, "UTF8") != 0;
+        utf8_watch(source, source->bytes, source->end);
     }
     if (!encoding) {
         encoding = utf16_suspected(source);
@@ -218,10 +239,14 @@ static bool text_begin(struct byte_source *source)
 static ssize_t undecodable_report(struct byte_source *source)
 {
     const uint64_t line = 1 + (source->line_feeds ? source->line_feeds : source->carriage_returns);
-    fail(source, "line %" PRIu64 " is not valid %s: %s", line, source->encoding,
-         source->file.settings ? "name the file's encoding with --encoding, such as CP1252, or "
-                                 "correct the line"
-                               : "the file is corrupt");
+    const char *advice =
+        "name the file's encoding with --encoding, such as CP1252, or correct the line";
+    if (source->has_mark) {
+        advice = "the file's byte order mark declares that encoding, so correct the line";
+    } else if (!source->file.settings) {
+        advice = "the file is corrupt";
+    }
+    fail(source, "line %" PRIu64 " is not valid %s: %s", line, source->encoding, advice);
     return -1;
 }
 
@@ -255,6 +280,14 @@ ssize_t byte_source_read(struct byte_source *source, void *out_bytes, size_t siz
         }
         const ssize_t got = is_invalid ? 0 : bytes_fill(source);
         if (got < 0) {
+            return -1;
+        }
+        if (got == 0 && left == 0 && source->may_be_utf8 && source->has_multibyte &&
+            source->partial_bytes == 0) {
+            fail(source,
+                 "the file is valid UTF-8, which %.40s would garble: import it separately, without "
+                 "--encoding, or convert it with iconv",
+                 source->encoding);
             return -1;
         }
         if (got == 0 && left == 0) {

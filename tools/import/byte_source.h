@@ -3,7 +3,8 @@
  *
  * A byte order mark declares the encoding. Without one it is that of the settings, or else UTF-8.
  * Bytes that do not decode are an error, and so is gzip data that is corrupt, truncated, or
- * followed by other data.
+ * followed by other data. So is UTF-8 under another encoding of the settings, which would decode
+ * to other text.
  */
 #ifndef COLUMBA_CLIENT_TOOLS_BYTE_SOURCE_H
 #define COLUMBA_CLIENT_TOOLS_BYTE_SOURCE_H
@@ -46,7 +47,13 @@ struct byte_source {
     int fd;                 /* the stream's */
     bool is_sample;         /* bytes that do not decode are skipped */
     const char *encoding;   /* NULL until `converter` is open */
+    bool has_mark;
     iconv_t converter;
+    /* Under another encoding of the settings: whether the bytes so far are UTF-8 too. */
+    bool may_be_utf8;
+    bool has_multibyte;
+    uint8_t partial[4]; /* of the last character */
+    uint8_t partial_bytes;
     uint64_t line_feeds;
     uint64_t carriage_returns;
     char bytes[16U << 10]; /* decompressed, not yet decoded */

@@ -138,6 +138,29 @@ static void text_in_other_encodings_is_converted_across_buffers(void **state)
     }
 }
 
+static bool is_read_as(const char *encoding, const char *first, const char *last)
+{
+    char path[512];
+    snprintf(path, sizeof(path), "%s/log", folder);
+    FILE *file = fopen(path, "w");
+    /* The first text lies across the end of the first buffer. */
+    fprintf(file, "1.5.24 0:00 - a: %*s%s\n1.5.24 0:01 - a: %s\n", 16366, "x", first, last);
+    fclose(file);
+    return read_log(NULL, "log", (struct chat_log_options){.input.encoding = encoding});
+}
+
+static void utf8_is_not_garbled_by_the_encoding_of_other_files(void **state)
+{
+    (void)state;
+    assert_false(is_read_as("CP1252", "€", "plain"));
+    assert_true(is_read_as("utf-8", "€", "Grüße"));
+    assert_string_equal(chat.messages[1].text, "Grüße");
+    assert_true(is_read_as("CP1252", "plain", "plain"));
+    /* Some text of another encoding is valid UTF-8 by chance. */
+    assert_true(is_read_as("CP1252", "\xdf\x93", "caf\xe9"));
+    assert_string_equal(chat.messages[1].text, "café");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -148,6 +171,7 @@ int main(void)
         cmocka_unit_test(telegram_keeps_details_and_replies),
         cmocka_unit_test(json_lines_may_come_from_any_script),
         cmocka_unit_test(text_in_other_encodings_is_converted_across_buffers),
+        cmocka_unit_test(utf8_is_not_garbled_by_the_encoding_of_other_files),
     };
     return cmocka_run_group_tests(tests, make_folder, remove_folder);
 }

@@ -32,7 +32,7 @@ static void what_is_no_such_file_is_refused_with_the_way_out(void **state)
     refused("PK\x03\x04xxxx", 8, "unpack");
     refused(" {\t\r\n}", 6, "--format telegram");
     refused("\xfe\xff\xdc\x01", 4, "UTF-16");
-    refused("\xff\xfe{\0\"\0", 5, "UTF-16");
+    refused("\xff\xfe{\0\"\0", 5, "UTF-16LE: the file's byte order mark declares");
 }
 
 static void what_does_not_decode_names_its_line_and_the_option(void **state)
