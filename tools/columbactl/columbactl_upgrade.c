@@ -63,6 +63,11 @@ static json_t *ask(struct tool *tool, const char *word, enum columba_error_code 
     }
     const bool is_answered =
         out_code != NULL ? *out_code == COLUMBA_ERROR_OK : tool_wait(tool, asked, "upgrade");
+    /* The node's own advice is to run this command. */
+    if (out_code == NULL && asked != NULL &&
+        columba_future_wait(asked) == COLUMBA_ERROR_PROTOCOL_VERSION) {
+        tool_say(tool, "this columbactl cannot talk to those nodes: use the one of their release");
+    }
     json_t *answer = is_answered ? json_loads(columba_future_json(asked), 0, NULL) : NULL;
     columba_future_destroy(asked);
     return answer;

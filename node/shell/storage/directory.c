@@ -272,15 +272,26 @@ static enum columba_error record_set(struct directory *directory,
     return done ? COLUMBA_OK : ERR_NO_MEMORY;
 }
 
+static enum columba_error ownership_check(const struct directory *directory,
+                                          const struct directory_options *options,
+                                          const json_t *was, char *out_text)
+{
+    const bool may_change = options->ring != NULL && options->ring->document.size > 0;
+    char differs[OWNERSHIP_TEXT_BYTES];
+    json_t *ownership = ownership_describe(options->config, options->cluster);
+    const bool agrees = ownership_agrees(was, ownership, may_change, differs);
+    json_decref(ownership);
+    return agrees ? COLUMBA_OK
+                  : directory_fail(directory, ERR_CONFIGURATION, out_text, "%s", differs);
+}
+
 static enum columba_error record_check(struct directory *directory,
                                        const struct directory_options *options, const json_t *was,
-                                       const json_t *ownership, char *out_text)
+                                       char *out_text)
 {
-    bool may_change = options->ring != NULL && options->ring->document.size > 0;
-    char differs[OWNERSHIP_TEXT_BYTES];
     enum columba_error error = format_check(directory, was, out_text);
-    if (error == COLUMBA_OK && !ownership_agrees(was, ownership, may_change, differs)) {
-        error = directory_fail(directory, ERR_CONFIGURATION, out_text, "%s", differs);
+    if (error == COLUMBA_OK) {
+        error = ownership_check(directory, options, was, out_text);
     }
     return error == COLUMBA_OK ? record_take(directory, was, out_text) : error;
 }
@@ -292,14 +303,12 @@ static enum columba_error start_count(struct directory *directory,
 {
     const struct topology *topology = options->cluster->topology;
     const struct id *host = &topology->nodes[options->cluster->self].host_id;
-    json_t *ownership = ownership_describe(options->config, options->cluster);
     enum columba_error error =
-        was == NULL ? COLUMBA_OK : record_check(directory, options, was, ownership, out_text);
+        was == NULL ? COLUMBA_OK : record_check(directory, options, was, out_text);
     if (error == COLUMBA_OK && (was == NULL || (directory->is_volatile && !options->keeps_store))) {
         error = identity_make(directory, host, out_text);
     }
     if (error != COLUMBA_OK) {
-        json_decref(ownership);
         return error;
     }
     directory->start_count++;
@@ -308,6 +317,7 @@ static enum columba_error start_count(struct directory *directory,
         directory->identity.accepts_loss = true;
     }
     directory->is_rebuilding |= options->rebuilds;
+    json_t *ownership = ownership_describe(options->config, options->cluster);
     if (record_set(directory, options, was, ownership) != COLUMBA_OK) {
         return directory_fail(directory, ERR_NO_MEMORY, out_text, "out of memory");
     }
@@ -438,9 +448,7 @@ enum columba_error directory_check(const struct directory_options *options, char
         error = record_read(&directory, &was, out_text);
     }
     if (error == COLUMBA_OK && was != NULL) {
-        json_t *ownership = ownership_describe(options->config, options->cluster);
-        error = record_check(&directory, options, was, ownership, out_text);
-        json_decref(ownership);
+        error = record_check(&directory, options, was, out_text);
     }
     json_decref(was);
     return error;
@@ -499,11 +507,17 @@ enum columba_error directory_open(struct directory *directory,
     return COLUMBA_OK;
 }
 
-enum columba_error directory_open_stopped(struct directory *directory, const char *path,
-                                          char *out_text)
+enum columba_error directory_open_stopped(struct directory *directory,
+                                          const struct directory_options *options, char *out_text)
 {
-    struct directory made = directory_at(path);
-    enum columba_error error = access(path, F_OK) == 0 ? lock_take(&made, out_text) : COLUMBA_OK;
+    struct directory made = directory_at(options->config->data_directory);
+    char record[DIRECTORY_PATH_BYTES + 16];
+    snprintf(record, sizeof record, "%s/node.json", made.path);
+    if (access(record, F_OK) != 0) {
+        return directory_fail(&made, ERR_NOT_FOUND, out_text,
+                              "cannot read node.json: %s. Check `data_directory`", strerror(errno));
+    }
+    enum columba_error error = lock_take(&made, out_text);
     if (error == COLUMBA_OK) {
         error = restoring_check(&made, false, out_text);
     }
@@ -513,8 +527,11 @@ enum columba_error directory_open_stopped(struct directory *directory, const cha
     if (error == COLUMBA_OK) {
         error = record_read(&made, &made.record, out_text);
     }
-    if (error == COLUMBA_OK && made.record != NULL) {
+    if (error == COLUMBA_OK) {
         error = formats_read(&made, made.record, out_text);
+    }
+    if (error == COLUMBA_OK) {
+        error = ownership_check(&made, options, made.record, out_text);
     }
     if (error != COLUMBA_OK) {
         directory_close(&made);

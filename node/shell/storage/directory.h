@@ -78,10 +78,10 @@ enum columba_error directory_format_check(const char *path, char *out_text);
  * ownership), ERR_CORRUPT, ERR_IO: out_text (CONFIG_PROBLEM_BYTES) says what to do. */
 enum columba_error directory_open(struct directory *directory,
                                   const struct directory_options *options, char *out_text);
-/* Locks and reads a stopped node's directory, whose formats may need raising. Counts no start, and
- * creates no directory. Errors as of directory_open. */
-enum columba_error directory_open_stopped(struct directory *directory, const char *path,
-                                          char *out_text);
+/* Locks and reads a stopped node's directory, whose formats may need raising. Counts no start.
+ * ERR_NOT_FOUND: it holds no node's data. Other errors as of directory_open. */
+enum columba_error directory_open_stopped(struct directory *directory,
+                                          const struct directory_options *options, char *out_text);
 /* A directory that is being restored has so many starts behind it: their sequences are in its
  * store. ERR_IO. */
 enum columba_error directory_age(struct directory *directory, uint64_t start_count, char *out_text);

@@ -66,24 +66,8 @@ static enum columba_error peers_check(const struct config *config, const struct 
     return error;
 }
 
-static enum columba_error ring_check(const struct config *config, char *out_text)
-{
-    struct ring_record ring = {};
-    struct cluster cluster;
-    enum columba_error error = ring_record_read(config->data_directory, &ring, out_text);
-    if (error == COLUMBA_OK) {
-        error = cluster_init(&cluster, config, ring.document, out_text);
-    }
-    if (error == COLUMBA_OK) {
-        error = peers_check(config, &cluster, out_text);
-        cluster_clear(&cluster);
-    }
-    ring_record_clear(&ring);
-    return error;
-}
-
-static enum columba_error directory_raise(struct directory *directory, const struct config *config,
-                                          char *out_text)
+static enum columba_error directory_raise(struct directory *directory,
+                                          const struct directory_options *options, char *out_text)
 {
     const struct formats before = directory->formats;
     const struct formats raised = raise_formats(before);
@@ -91,7 +75,7 @@ static enum columba_error directory_raise(struct directory *directory, const str
         snprintf(out_text, CONFIG_PROBLEM_BYTES, "%.900s needs no upgrade", directory->path);
         return COLUMBA_OK;
     }
-    enum columba_error error = ring_check(config, out_text);
+    enum columba_error error = peers_check(options->config, options->cluster, out_text);
     if (error == COLUMBA_OK) {
         error = directory_formats_set(directory, &raised, out_text);
     }
@@ -102,13 +86,32 @@ static enum columba_error directory_raise(struct directory *directory, const str
     return error;
 }
 
-enum columba_error upgrade_data(const struct config *config, char *out_text)
+static enum columba_error ring_upgrade(const struct config *config, const struct ring_record *ring,
+                                       char *out_text)
 {
+    struct cluster cluster;
+    enum columba_error error = cluster_init(&cluster, config, ring->document, out_text);
+    if (error != COLUMBA_OK) {
+        return error;
+    }
+    const struct directory_options options = {.config = config, .cluster = &cluster, .ring = ring};
     struct directory directory;
-    enum columba_error error = directory_open_stopped(&directory, config->data_directory, out_text);
+    error = directory_open_stopped(&directory, &options, out_text);
     if (error == COLUMBA_OK) {
-        error = directory_raise(&directory, config, out_text);
+        error = directory_raise(&directory, &options, out_text);
         directory_close(&directory);
     }
+    cluster_clear(&cluster);
+    return error;
+}
+
+enum columba_error upgrade_data(const struct config *config, char *out_text)
+{
+    struct ring_record ring = {};
+    enum columba_error error = ring_record_read(config->data_directory, &ring, out_text);
+    if (error == COLUMBA_OK) {
+        error = ring_upgrade(config, &ring, out_text);
+    }
+    ring_record_clear(&ring);
     return error;
 }

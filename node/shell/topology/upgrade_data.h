@@ -7,7 +7,7 @@
 
 #include "node/shell/config/config.h"
 
-/* Succeeds without a change if the directory is empty or needs no raising. out_text
+/* Succeeds without a change if the directory needs no raising. out_text
  * (CONFIG_PROBLEM_BYTES) says what was done, or why it failed. */
 enum columba_error upgrade_data(const struct config *config, char *out_text);
 
