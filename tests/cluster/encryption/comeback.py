@@ -251,7 +251,7 @@ def a_change_waits_for_the_key_of_its_message() -> None:
 
 
 def gaps_are_filled_on_request() -> None:
-    """Beyond the epochs that a device keeps keys for, with checkpoints and, as before 0.6.0, without."""
+    """Beyond the epochs that a device keeps keys for, with checkpoints and without."""
     upgraded = first_device("ulla", RELEASED)
     upgraded.sql("checkpoint", "CREATE TRIGGER old BEFORE INSERT ON checkpoint"
                                " BEGIN SELECT RAISE(IGNORE); END")

@@ -30,7 +30,7 @@ static void time_pass(const struct scene *scene, uint64_t time_us)
 
 static void scrub_interval_set(const struct world *world, uint64_t interval_ms)
 {
-    for (uint16_t i = 0; i < world->plan.node_count; i++) {
+    for (uint16_t i = 0; i < (uint16_t)world->plan.node_count; i++) {
         if (world->hosts[i]->core != NULL) {
             world->hosts[i]->core->config.scrub_interval_ms = interval_ms;
         }
@@ -164,7 +164,7 @@ static void crash_run(struct scene *scene)
 
 static bool is_ready(const struct world *world)
 {
-    for (uint16_t i = 0; i < world->plan.node_count; i++) {
+    for (uint16_t i = 0; i < (uint16_t)world->plan.node_count; i++) {
         const struct host *host = world->hosts[i];
         if (!world_is_lost(world, i) && host->state != HOST_UP) {
             return false;

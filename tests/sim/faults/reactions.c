@@ -251,7 +251,7 @@ const char *reactions_rows_problem(const struct reactions *reactions)
                                      .end = key_slice(&end),
                                      .visit = row_note,
                                      .context = &census};
-    for (uint16_t i = 0; i < world->plan.node_count; i++) {
+    for (uint16_t i = 0; i < (uint16_t)world->plan.node_count; i++) {
         struct engine *engine = world->hosts[i]->engine;
         if (!world_is_lost(world, i) && engine->table->scan(engine, &scan) != COLUMBA_OK) {
             return "the reactions cannot be read";

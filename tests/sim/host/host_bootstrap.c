@@ -42,7 +42,7 @@ static enum bootstrap_action round_run(struct host *host)
     const struct world *world = host->world;
     struct bootstrap_survey survey = {0};
     const bool is_partitioned = random_chance(&host->random, PARTITIONED_PERMILLE);
-    for (uint16_t i = 0; i < world->plan.node_count; i++) {
+    for (uint16_t i = 0; i < (uint16_t)world->plan.node_count; i++) {
         if (i == host->index || world_is_lost(world, i)) {
             continue;
         }

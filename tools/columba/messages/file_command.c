@@ -22,7 +22,7 @@ static bool chunks_upload(struct tool *tool, struct columba_transfer *transfer, 
     char chunk[COLUMBA_FILE_CHUNK_BYTES];
     bool is_good = upload_wait(tool, columba_upload_begin(transfer), path);
     while (is_good && columba_upload_url(transfer) == NULL) {
-        const size_t bytes = fread(chunk, 1, sizeof(chunk), file);
+        const size_t bytes = feof(file) ? 0 : fread(chunk, 1, sizeof(chunk), file);
         if (ferror(file)) {
             tool_say(tool, "%s: %s", path, strerror(errno));
             return false;

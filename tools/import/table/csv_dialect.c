@@ -38,7 +38,7 @@ static bool marks_find(struct csv_table *table, struct marks *marks)
         for (ssize_t i = 0; i < got; previous = reader->input[i++]) {
             const uint8_t byte = reader->input[i];
             if (previous == '\\' && !marks->escape_file &&
-                (byte == separator || strchr(ESCAPED, byte))) {
+                (byte == (uint8_t)separator || strchr(ESCAPED, byte))) {
                 marks->escape_file = table->reading->file;
                 marks->escape_line = line;
             }

@@ -100,10 +100,13 @@ static void escape_read(struct csv_reader *reader, bool is_quoted)
     enum csv_dialect dialect = reader->syntax.dialect;
     if (dialect == CSV_MYSQL) {
         mysql_escape_read(reader, is_quoted);
-    } else if (dialect == CSV_STANDARD || dialect == CSV_PLAIN ||
-               (dialect == CSV_DSBULK && !is_quoted)) {
+        return;
+    }
+    if (dialect == CSV_STANDARD || dialect == CSV_PLAIN || (dialect == CSV_DSBULK && !is_quoted)) {
         put(reader, '\\');
-    } else if (consume(reader, '\\')) {
+        return;
+    }
+    if (consume(reader, '\\')) {
         put(reader, '\\');
         if (dialect >= CSV_CQLSH_OLD) {
             put(reader, '\\');

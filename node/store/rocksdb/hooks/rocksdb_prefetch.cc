@@ -9,7 +9,7 @@ namespace
 
 using namespace rocksdb;
 
-enum class Mode { WAITING, COLLECTING, MISSED };
+enum class Mode : uint8_t { WAITING, COLLECTING, MISSED };
 
 thread_local Mode mode = Mode::WAITING;
 thread_local uint64_t blocks_read = 0;

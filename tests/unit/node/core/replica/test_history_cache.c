@@ -16,7 +16,8 @@ static unsigned failing_allocation; /* counts down; the one that reaches 0 fails
 static void *allocate(struct memory *memory, size_t size)
 {
     (void)memory;
-    const bool fails = failing_allocation > 0 && --failing_allocation == 0;
+    const bool fails = failing_allocation == 1;
+    failing_allocation -= failing_allocation > 0 ? 1 : 0;
     return fails ? NULL : memory_allocate(memory_system(), size);
 }
 

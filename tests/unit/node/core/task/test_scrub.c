@@ -450,7 +450,10 @@ static void a_crash_with_a_row_that_names_no_write_ring_doubts_everything(void *
         engine->table->get(engine, SPACE_LOCAL, TIER_ALL, key_slice(&key), &arena, &row),
         COLUMBA_OK);
     assert_int_equal(row.data[FLAGS_AT], HAS_WRITE_RING);
-    ((uint8_t *)(uintptr_t)row.data)[FLAGS_AT] = 0;
+    uint8_t *changed = arena_allocate(&arena, row.size);
+    memcpy(changed, row.data, row.size);
+    changed[FLAGS_AT] = 0;
+    row.data = changed;
     struct engine_batch *batch = engine->table->batch_create(engine);
     engine->table->batch_put(batch, key_slice(&key), row);
     assert_int_equal(engine->table->commit(engine, batch, true), COLUMBA_OK);
@@ -524,7 +527,7 @@ static void the_ring_keeps_the_newest_tokens(void **state)
 static void messages_to_one_group_displace_no_other_write(void **state)
 {
     (void)state;
-    enum { GROUP = 1000, OTHER = GROUP, NOBODY };
+    enum { GROUP = 1000, OTHER = GROUP, NOBODY = OTHER + 1 };
     fanouts_arrive(second, first, OTHER, 1);
     for (unsigned message = 0; message < 100; message++) {
         fanouts_arrive(second, first, 0, GROUP);
