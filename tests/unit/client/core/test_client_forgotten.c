@@ -77,7 +77,7 @@ static void nat_forgets(void)
 static void no_call_fails_after_a_pause_in_which_all_connections_were_forgotten(void **state)
 {
     (void)state;
-    for (unsigned i = 0; i < SETUPS * CALLS; i++) {
+    for (unsigned i = 0; i < (unsigned)SETUPS * CALLS; i++) {
         begin((enum setup)(i / CALLS));
         world_run(&world, IDLE_HEARTBEAT_MS + 1);
         nat_forgets();
@@ -113,7 +113,7 @@ static void a_device_that_has_slept_with_a_poll_can_send_and_polls_again(void **
 static void a_pause_costs_a_good_connection_one_ping_and_no_time(void **state)
 {
     (void)state;
-    for (unsigned i = 0; i < SETUPS * CALLS; i++) {
+    for (unsigned i = 0; i < (unsigned)SETUPS * CALLS; i++) {
         begin((enum setup)(i / CALLS));
         const unsigned connect_count = world.connect_count;
         world_run(&world, IDLE_HEARTBEAT_MS);
