@@ -61,7 +61,16 @@ class PhoneTest : Scenarios() {
         assertTrue(shown.message.encrypted)
         bea.resume()
         assertEquals(sent.id, bea.receive().id)
-        assertEquals("Boots?", Device.readPush(options("bea", source = offline), push).text)
+        // The store gets the conversation's title after the message, and a reader needs both.
+        var stored: String? = null
+        while (stored == null) {
+            try {
+                stored = Device.readPush(options("bea", source = offline), push, timeoutMs = 200).text
+            } catch (failure: ColumbaException) {
+                assertContains(setOf("TIMEOUT", "NO_NODE"), failure.code)
+            }
+        }
+        assertEquals("Boots?", stored)
         assertEquals(sent.conversationId, bea.inbox().first().items.single().id)
         bea.send(shown.conversation.id, "Yes")
         assertEquals("hike", abe.receive().conversation)
