@@ -49,13 +49,6 @@
       <version>${okhttp.version}</version>
     </dependency>
     <dependency>
-      <!-- For Maven, the artifact above is empty. Gradle resolves it to Android's classes, which these would duplicate. -->
-      <groupId>com.squareup.okhttp3</groupId>
-      <artifactId>okhttp-jvm</artifactId>
-      <version>${okhttp.version}</version>
-      <optional>true</optional>
-    </dependency>
-    <dependency>
       <groupId>org.jetbrains.kotlin</groupId>
       <artifactId>kotlin-test-junit</artifactId>
       <version>${kotlin.stdlib.version}</version>
@@ -165,4 +158,22 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <!-- For Maven, the artifact okhttp is empty. Gradle resolves it to Android's classes, which these would
+           duplicate, and it ignores a profile that a JDK activates. -->
+      <id>okhttp-for-maven</id>
+      <activation>
+        <jdk>[11,)</jdk>
+      </activation>
+      <dependencies>
+        <dependency>
+          <groupId>com.squareup.okhttp3</groupId>
+          <artifactId>okhttp-jvm</artifactId>
+          <version>${okhttp.version}</version>
+        </dependency>
+      </dependencies>
+    </profile>
+  </profiles>
 </project>
