@@ -534,6 +534,12 @@ static void step_choose(struct turncoat *turncoat, bool has_failed)
         writes ? position_of(random_chance(&turncoat->random, 500)) : POSITION_UNKNOWN;
 }
 
+/* Each switch has a lane of its own, and any node may coordinate. */
+static struct id lane_of(const struct turncoat *turncoat)
+{
+    return id_of_bytes(slice_of(&turncoat->step, sizeof(turncoat->step)));
+}
+
 static void step_answered(void *context, const struct message *answer)
 {
     struct turncoat *turncoat = context;
@@ -547,7 +553,8 @@ static void step_answered(void *context, const struct message *answer)
     }
     for (unsigned i = 0; turncoat->step == SEND_SECRET && !has_failed && i < SECRET_COPIES; i++) {
         const struct message secret = request_of(turncoat);
-        agent_lose(&turncoat->owner, &secret);
+        const struct id partition = lane_of(turncoat);
+        agent_lose(&turncoat->owner, &secret, &partition);
     }
     step_choose(turncoat, has_failed);
     turn_schedule(turncoat);
@@ -565,19 +572,18 @@ static void turn_take(void *context, uint64_t argument)
         turn_schedule(turncoat);
         return;
     }
+    const struct id partition = lane_of(turncoat);
     const bool switches =
         switch_names[turncoat->step] != NULL && turncoat->wanted != POSITION_UNKNOWN;
     if (switches && random_chance(&turncoat->random, LOST_PERMILLE)) {
         const struct message opposite = switch_write(turncoat, turncoat->wanted != POSITION_ON);
-        agent_lose(&turncoat->owner, &opposite);
+        agent_lose(&turncoat->owner, &opposite, &partition);
         turncoat->positions[turncoat->step] = POSITION_UNKNOWN;
         turncoat->has_stray_row = turncoat->has_stray_row || turncoat->step == SWITCH_RANGE;
     }
     turncoat->copied_acts_ended =
         turncoat->world->copied_acts - turncoat->world->copied_acts_in_flight;
     const struct message request = request_of(turncoat);
-    /* Each switch has a lane of its own, and any node may coordinate. */
-    const struct id partition = id_of_bytes(slice_of(&turncoat->step, sizeof(turncoat->step)));
     trace_note(&turncoat->world->trace, "turncoat: step %u, position %u", (unsigned)turncoat->step,
                (unsigned)turncoat->wanted);
     const bool listens = request.type == MESSAGE_SYNC;

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/assert.h"
+#include "client/core/internal.h"
 #include "proto/codec.h"
 #include "proto/request.h"
 #include "tests/sim/faults/copies.h"
@@ -185,7 +186,7 @@ static void timer_fires(void *context, uint64_t at_us)
 /* Events. */
 
 /* UINT32_MAX: closed already. */
-static uint32_t connection_of(const struct agent *agent, uint64_t network_connection)
+static uint32_t connection_number(const struct agent *agent, uint64_t network_connection)
 {
     for (uint32_t i = 0; i < AGENT_CONNECTIONS_MAX; i++) {
         if (agent->connections[i] == network_connection) {
@@ -198,7 +199,7 @@ static uint32_t connection_of(const struct agent *agent, uint64_t network_connec
 static void on_opened(void *context, uint64_t network_connection)
 {
     struct agent *agent = context;
-    uint32_t connection = connection_of(agent, network_connection);
+    uint32_t connection = connection_number(agent, network_connection);
     if (connection != UINT32_MAX && agent->client != NULL) {
         agent_now(agent);
         client_connected(agent->client, connection);
@@ -209,7 +210,7 @@ static void on_opened(void *context, uint64_t network_connection)
 static void close_as(struct agent *agent, uint64_t network_connection, enum columba_error error,
                      const char *reason)
 {
-    uint32_t connection = connection_of(agent, network_connection);
+    uint32_t connection = connection_number(agent, network_connection);
     if (connection != UINT32_MAX && agent->client != NULL) {
         agent->connections[connection] = 0;
         agent_now(agent);
@@ -228,7 +229,7 @@ static void on_frame(void *context, uint64_t network_connection, struct slice by
     struct agent *agent = context;
     struct frame frame;
     struct message message;
-    uint32_t connection = connection_of(agent, network_connection);
+    uint32_t connection = connection_number(agent, network_connection);
     if (connection == UINT32_MAX || agent->client == NULL) {
         return;
     }
@@ -343,14 +344,26 @@ void agent_ask(struct agent *agent, const struct message *request, enum partitio
     turn_end(agent);
 }
 
-void agent_lose(struct agent *agent, const struct message *request)
+/* As the library stamps a call, so that the lane's next one is later even if the clock goes back.
+ */
+static uint64_t call_time_take(struct agent *agent, const struct message *request,
+                               const struct id *partition)
+{
+    struct client_request call = {.message = *request, .partition = *partition};
+    lane_enter(agent->client, &call);
+    lane_stamp(agent->client, &call);
+    lane_leave(agent->client, &call);
+    return request_called(&call.message);
+}
+
+void agent_lose(struct agent *agent, const struct message *request, const struct id *partition)
 {
     struct message lost = *request;
     size_t size;
     agent_now(agent);
     if (request_kind_of(lost.type)->repeat == REQUEST_REPEAT_ORDERED) {
         /* Giving up takes a moment, and stamps above a fast clock order only milliseconds. */
-        request_called_set(&lost, client_clock(agent->client) - hlc_of_unix_ms(1));
+        request_called_set(&lost, call_time_take(agent, request, partition) - hlc_of_unix_ms(1));
     }
     uint8_t *bytes = frame_make(agent, &lost, 0, &size);
     copy_offer(agent, slice_of(bytes, size), NULL, 1000);

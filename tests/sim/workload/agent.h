@@ -40,7 +40,7 @@ void agent_clear(struct agent *agent);
 void agent_ask(struct agent *agent, const struct message *request, enum partition_kind kind,
                const struct id *partition, caller_done done, void *context);
 /* A call that was given up while its only attempt was held up: nothing but a late copy is left. */
-void agent_lose(struct agent *agent, const struct message *request);
+void agent_lose(struct agent *agent, const struct message *request, const struct id *partition);
 /* False: it has not heard a node yet, and tries. There are no ids before. */
 bool agent_knows_time(struct agent *agent);
 struct id agent_message_id(struct agent *agent, const struct id *sender);
