@@ -108,6 +108,23 @@ static int errands_count(const struct arguments *arguments)
            (arguments->restored_path != NULL) + arguments->upgrade_data;
 }
 
+/* -1: the options fit together; else the exit code. */
+static int arguments_check(poptContext context, struct arguments *arguments)
+{
+    if (errands_count(arguments) > 1) {
+        return arguments_wrong(context,
+                               "give only one of --check-config, --dry-run, --print-config, "
+                               "--check-data, --check-audit, --restore and --upgrade-data",
+                               "");
+    }
+    if (arguments->config_path == NULL && !arguments->print_config &&
+        arguments->checked_path == NULL && arguments->audit_path == NULL) {
+        return arguments_wrong(context, "--config FILE must be given", "");
+    }
+    const bool names_moment = arguments->until != NULL || arguments->label != NULL;
+    return names_moment ? moment_read(context, arguments) : -1;
+}
+
 static const char help_examples[] =
     "\nExamples:\n"
     "  columbad --print-config > node1.yaml     write a configuration to edit\n"
@@ -197,16 +214,8 @@ static int arguments_read(int argc, const char **argv, struct arguments *out_arg
         printf("columbad %s\nProtocol: %u to %u\nCluster format: %u to %u\n", COLUMBA_VERSION,
                PROTOCOL_VERSION_MIN, PROTOCOL_VERSION_MAX, CLUSTER_FORMAT_MIN, CLUSTER_FORMAT_MAX);
         code = EXIT_DONE;
-    } else if (errands_count(out_arguments) > 1) {
-        code = arguments_wrong(context,
-                               "give only one of --check-config, --dry-run, --print-config, "
-                               "--check-data, --check-audit, --restore and --upgrade-data",
-                               "");
-    } else if (out_arguments->config_path == NULL && !out_arguments->print_config &&
-               out_arguments->checked_path == NULL && out_arguments->audit_path == NULL) {
-        code = arguments_wrong(context, "--config FILE must be given", "");
-    } else if (out_arguments->until != NULL || out_arguments->label != NULL) {
-        code = moment_read(context, out_arguments);
+    } else {
+        code = arguments_check(context, out_arguments);
     }
     poptFreeContext(context);
     return code;

@@ -322,6 +322,40 @@ static enum columba_error repair_open(struct node *node, bool accepts_loss, char
     return error;
 }
 
+static enum columba_error core_open(struct node *node, const struct node_options *options,
+                                    char *out_text)
+{
+    struct core_config core_config = config_for_core(node);
+    enum columba_error error = change_log_prepare(node, &core_config, out_text);
+    if (error != COLUMBA_OK) {
+        return error;
+    }
+    core_memory_init(&node->core_memory);
+    node->core = core_create(&node->core_memory.memory, &core_config, node->topology);
+    node->core_memory.has_tables = true;
+    if (node->core != NULL) {
+        core_format_set(node->core, node->directory.formats.active);
+        thread_backfill_start(node->core);
+    }
+    if (node->core != NULL && options->handover != NULL && options->handover->are_hints_paused) {
+        node->are_hints_paused = true;
+        hint_replay_pause(node->core);
+    }
+    /* A rebuild follows the recovery of a corrupt store, which loses rows. */
+    if (node->core != NULL && !core_config.is_rebuilding) {
+        warm_state_give(options->warm, node->core);
+    }
+    error = node->core == NULL ? ERR_NO_MEMORY
+                               : tasks_load(core_tasks(node->core), node->engine, wall_clock_ms());
+    if (error == COLUMBA_OK) {
+        error = erase_batch_load(node->core, node->engine);
+    }
+    if (error == COLUMBA_OK) {
+        error = repair_open(node, options->accepts_data_loss, out_text);
+    }
+    return error;
+}
+
 static enum columba_error state_open(struct node *node, const struct node_options *options,
                                      char *out_text)
 {
@@ -387,36 +421,8 @@ static enum columba_error state_open(struct node *node, const struct node_option
         error = local_formats_check(node->engine, node->directory.start_count, out_text,
                                     CONFIG_PROBLEM_BYTES);
     }
-    if (error != COLUMBA_OK) {
-        return error;
-    }
-    struct core_config core_config = config_for_core(node);
-    error = change_log_prepare(node, &core_config, out_text);
-    if (error != COLUMBA_OK) {
-        return error;
-    }
-    core_memory_init(&node->core_memory);
-    node->core = core_create(&node->core_memory.memory, &core_config, node->topology);
-    node->core_memory.has_tables = true;
-    if (node->core != NULL) {
-        core_format_set(node->core, node->directory.formats.active);
-        thread_backfill_start(node->core);
-    }
-    if (node->core != NULL && options->handover != NULL && options->handover->are_hints_paused) {
-        node->are_hints_paused = true;
-        hint_replay_pause(node->core);
-    }
-    /* A rebuild follows the recovery of a corrupt store, which loses rows. */
-    if (node->core != NULL && !core_config.is_rebuilding) {
-        warm_state_give(options->warm, node->core);
-    }
-    error = node->core == NULL ? ERR_NO_MEMORY
-                               : tasks_load(core_tasks(node->core), node->engine, wall_clock_ms());
     if (error == COLUMBA_OK) {
-        error = erase_batch_load(node->core, node->engine);
-    }
-    if (error == COLUMBA_OK) {
-        error = repair_open(node, options->accepts_data_loss, out_text);
+        error = core_open(node, options, out_text);
     }
     return error != COLUMBA_OK ? error : greeting_prepare(node);
 }
