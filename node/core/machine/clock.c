@@ -187,9 +187,7 @@ static void text_keep(struct core *core, struct slice text)
 void clock_judged(struct core *core, const struct event *event)
 {
     COLUMBA_ASSERT(event->type == EVENT_CLOCK); /* whose member of the union is read */
-    /* The last node of a ring may still know the clock of one that has left, and never hears a
-     * clock that could end the dispute. */
-    core->clock_is_unconfirmed = event->clock_judged.is_disputed && core->config.compares_clocks;
+    core->clock_is_unconfirmed = event->clock_judged.is_disputed;
     core->clock_is_wrong = !event->clock_judged.is_trusted;
     if (core->clock_is_wrong) {
         text_keep(core, event->clock_judged.text);

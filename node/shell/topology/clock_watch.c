@@ -131,10 +131,6 @@ static void publish(struct node *node, int64_t offset_ms)
 
 void clock_watch_judge(struct node *node)
 {
-    /* The last node may still hear those that leave, but no later clock could clear its own. */
-    if (node->topology->node_count == 1) {
-        return;
-    }
     struct clock_watch *watch = &node->clock_watch;
     struct gossip_clock clock = gossip_clock(node->gossiper.gossip);
     char away[48];

@@ -2,7 +2,6 @@
  * The host's wall clock: true time, off by what it was set to and by how it drifts since. As the
  * daemon does, it is told to gossip, and the core hears whether it may be trusted.
  */
-#include "node/core/state.h"
 #include "tests/sim/host/host.h"
 
 #define MILLION 1000000
@@ -38,9 +37,6 @@ void host_clock_tell(struct host *host)
 
 void host_clock_judge(struct host *host)
 {
-    if (!host->core->config.compares_clocks) {
-        return;
-    }
     struct gossip_clock clock = gossip_clock(host->gossip);
     if (clock.is_wrong == host->is_clock_wrong && clock.agrees == host->clock_agrees) {
         return;

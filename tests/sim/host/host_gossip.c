@@ -57,9 +57,13 @@ void host_gossip_start(struct host *host)
             break;
         }
     }
+    /* As in the daemon, only the nodes of the host's ring are heard, so no other's clock counts. */
     struct id hosts[HOSTS_MAX];
+    size_t hosts_count = 0;
     for (uint16_t i = 0; i < host->world->plan.node_count; i++) {
-        hosts[i] = host->world->topology->nodes[i].host_id;
+        if (i == host->index || rings_knows(host, i)) {
+            hosts[hosts_count++] = host->world->topology->nodes[i].host_id;
+        }
     }
     struct gossip_config config;
     gossip_config_defaults(&config, PROBE_INTERVAL_MS);
@@ -69,7 +73,7 @@ void host_gossip_start(struct host *host)
     config.seeds = seeds;
     config.seeds_count = 2;
     config.hosts = hosts;
-    config.hosts_count = host->world->plan.node_count;
+    config.hosts_count = hosts_count;
     config.random_seed = random_next(&host->random);
     config.incarnation = host_unix_ms(host);
     enum columba_error error =

@@ -251,18 +251,8 @@ static void the_time_is_not_known_while_it_is_disputed_or_before_one_that_was_st
     assert_int_equal(clock_known_ms(core), 0);
     time_pass(0, 1);
     assert_int_equal(clock_known_ms(core), core->unix_ms);
-    core->config.compares_clocks = true;
     clock_is(true, true);
     assert_int_equal(clock_known_ms(core), 0);
-}
-
-static void a_node_that_has_left_cannot_dispute_the_clock_of_the_last_one(void **state)
-{
-    (void)state;
-    time_pass((int64_t)NOON_MS, 0);
-    clock_is(true, true);
-    assert_int_equal(clock_known_ms(core), core->unix_ms);
-    assert_false(core->clock_is_unconfirmed); /* which erasures wait for */
 }
 
 static void a_node_is_followed_further_than_a_client_and_only_it_sets_the_pace(void **state)
@@ -311,8 +301,6 @@ int main(void)
         cmocka_unit_test_setup_teardown(
             the_time_is_not_known_while_it_is_disputed_or_before_one_that_was_steady, make,
             destroy),
-        cmocka_unit_test_setup_teardown(
-            a_node_that_has_left_cannot_dispute_the_clock_of_the_last_one, make, destroy),
         cmocka_unit_test_setup_teardown(
             a_node_is_followed_further_than_a_client_and_only_it_sets_the_pace, make, destroy),
     };
