@@ -159,8 +159,8 @@ static void a_node_has_to_show_its_own_certificate(void **state)
 static void file_write(const char *path, const char *text)
 {
     char draft[4096 + 8];
-    snprintf(draft, sizeof draft, "%s.XXXXXX", path);
-    FILE *file = fdopen(mkstemp(draft), "w");
+    snprintf(draft, sizeof draft, "%s.new", path);
+    FILE *file = fopen(draft, "wx"); /* TSan does not see mkstemp reuse a socket's descriptor */
     assert_true(file != NULL && fputs(text, file) >= 0 && fclose(file) == 0);
     assert_int_equal(rename(draft, path), 0);
 }
