@@ -333,20 +333,20 @@ static enum columba_error core_open(struct node *node, const struct node_options
     core_memory_init(&node->core_memory);
     node->core = core_create(&node->core_memory.memory, &core_config, node->topology);
     node->core_memory.has_tables = true;
-    if (node->core != NULL) {
-        core_format_set(node->core, node->directory.formats.active);
-        thread_backfill_start(node->core);
+    if (node->core == NULL) {
+        return ERR_NO_MEMORY;
     }
-    if (node->core != NULL && options->handover != NULL && options->handover->are_hints_paused) {
+    core_format_set(node->core, node->directory.formats.active);
+    thread_backfill_start(node->core);
+    if (options->handover != NULL && options->handover->are_hints_paused) {
         node->are_hints_paused = true;
         hint_replay_pause(node->core);
     }
     /* A rebuild follows the recovery of a corrupt store, which loses rows. */
-    if (node->core != NULL && !core_config.is_rebuilding) {
+    if (!core_config.is_rebuilding) {
         warm_state_give(options->warm, node->core);
     }
-    error = node->core == NULL ? ERR_NO_MEMORY
-                               : tasks_load(core_tasks(node->core), node->engine, wall_clock_ms());
+    error = tasks_load(core_tasks(node->core), node->engine, wall_clock_ms());
     if (error == COLUMBA_OK) {
         error = erase_batch_load(node->core, node->engine);
     }
