@@ -445,6 +445,9 @@ static void a_client_that_does_not_read_is_not_read_from(void **state)
         assert_int_equal(answer.type, MESSAGE_ADMIN_REPLY);
         assert_int_equal(request_id, i);
     }
+    /* An I/O thread reports a write after its bytes have arrived, but before the node closes. */
+    assert_int_equal(shutdown(client.socket, SHUT_WR), 0);
+    assert_false(shell_client_receive(&client, &answer, NULL));
     shell_client_close(&client);
     assert_int_equal(counter("bytes_queued"), 0);
 }
