@@ -10,7 +10,7 @@
 
 /* Running nodes and clients speak only these: the last release's format, and this release's. */
 #define CLUSTER_FORMAT_MIN 23u
-#define CLUSTER_FORMAT_MAX 23u
+#define CLUSTER_FORMAT_MAX 24u
 
 /* Each format has a protocol version of its own, so a handshake that agrees on a version also
  * reports the active format. */

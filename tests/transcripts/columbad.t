@@ -6,7 +6,7 @@ ends with 0 if that is done, 1 for wrong usage or configuration, and 2 if it has
   $ columbad --version
   columbad \d+\.\d+\.\d+ (re)
   Protocol: \d+ to \d+ (re)
-  Cluster format: 23 to 23
+  Cluster format: 23 to 24
   $ columbad
   ! columbad: --config FILE must be given
   ! Usage: columbad [-?] [-c|--config=FILE] [--rebuild] [--accept-data-loss]
