@@ -91,6 +91,8 @@ if(NOT is_slowed)
     set_tests_properties(sim_large PROPERTIES TIMEOUT 1800)
 endif()
 add_test(NAME sim_usage COMMAND columba-sim --seeds none)
+add_test(NAME sim_usage_outages COMMAND columba-sim --nodes 5 --with ring,outages)
+set_tests_properties(sim_usage_outages PROPERTIES PASS_REGULAR_EXPRESSION "more than 12 nodes")
 columba_tests_compute(sim sim_more sim_healing)
 set_tests_properties(sim_usage PROPERTIES WILL_FAIL TRUE)
 # The check repeats Ninja's commands, and one of the known bugs is in the RocksDB engine.

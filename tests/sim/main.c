@@ -101,6 +101,19 @@ static bool extras_choose(struct arguments *arguments)
            extras_parse(arguments->without, false, &arguments->extras);
 }
 
+/* False: it was said what is wrong. */
+static bool outages_check(const struct arguments *arguments)
+{
+    const bool has_ring = (arguments->extras >> EXTRA_RING & 1) != 0;
+    const bool has_room = arguments->nodes == 0 || arguments->nodes > (int)OUTAGES_MORE_HOSTS;
+    if ((arguments->extras >> EXTRA_OUTAGES & 1) == 0 || (has_ring && has_room)) {
+        return true;
+    }
+    fprintf(stderr, "columba-sim: outages need --with ring and more than %u nodes\n",
+            OUTAGES_MORE_HOSTS);
+    return false;
+}
+
 /* popt prints a table's description above its options. */
 static const char *extras_help(void)
 {
@@ -152,7 +165,7 @@ static bool parse(int argc, const char **argv, struct arguments *out_arguments)
         fprintf(stderr, "columba-sim: a value is out of range; see --help\n");
     }
     poptFreeContext(context);
-    return is_good && extras_choose(a);
+    return is_good && extras_choose(a) && outages_check(a);
 }
 
 static void print_findings(const struct arguments *arguments, uint64_t seed,

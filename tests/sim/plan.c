@@ -5,7 +5,6 @@
 #include "tests/sim/workload/pests.h"
 
 /* With five replicas, a change affects ten. */
-#define OUTAGES_MORE_HOSTS 12u
 #define CHANGES_PERMILLE 200u
 /* Between two of them a world comes to rest. */
 #define TRIM_ROUND_MS 8000u

@@ -110,6 +110,9 @@ enum world_extra {
 };
 _Static_assert(EXTRA_COUNT <= 64, "each extra has a bit");
 
+/* With fewer hosts, every change of the ring needs the one that is down (faults/outages.h). */
+#define OUTAGES_MORE_HOSTS 12u
+
 struct world_options {
     uint64_t seed;
     uint32_t nodes;            /* 0: the seed decides */
