@@ -34,6 +34,7 @@
 #include "node/shell/os/log_stderr.h"
 #include "node/shell/os/memory_watch.h"
 #include "node/shell/node.h"
+#include "node/shell/topology/departure.h"
 #include "node/shell/topology/ring_join.h"
 #include "node/shell/backup/restore.h"
 #include "node/shell/os/readiness.h"
@@ -348,11 +349,13 @@ static int node_serve(struct config *config, const struct arguments *arguments)
     struct list detached;
     list_init(&detached);
     options.detached = &detached;
-    while (node_live(&options, http, &absences, &handover, &code)) {
+    bool is_clean = departure_finish(config->data_directory, &log);
+    while (is_clean && node_live(&options, http, &absences, &handover, &code)) {
     }
     carryover_discard(&detached);
+    is_clean = is_clean && departure_finish(config->data_directory, &log);
     http_server_destroy(http);
-    return code;
+    return is_clean ? code : EXIT_FAILED;
 }
 
 static int node_restore(const struct config *config, const struct arguments *arguments)

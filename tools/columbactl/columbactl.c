@@ -23,7 +23,6 @@
 /* Flushing and draining take their time. */
 #define TIMEOUT_LONG_MS 3600000
 #define WATCH_INTERVAL_S 2
-#define ARGUMENTS_MAX 16u
 
 enum ctl_flag {
     CTL_READS = 0,
@@ -193,6 +192,9 @@ static enum tool_exit ask(struct tool *tool, const struct ctl_command *command, 
         asked = topology_change(tool, node);
     } else if (is_asked(tool, "topology", "abort")) {
         asked = topology_abort(tool, node);
+    } else if (command->show == show_topology &&
+               (tool->argument_count == 0 || is_asked(tool, "topology", "show"))) {
+        asked = topology_show(tool, node);
     } else if (command->show == show_endpoints) {
         const char *arguments[ARGUMENTS_MAX];
         partition_take(tool, arguments);

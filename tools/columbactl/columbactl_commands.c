@@ -165,7 +165,7 @@ const struct tool_command ctl_command_table[] = {
         .summary = "remove live nodes, streaming their data away first",
         .usage = "[NAME...] [--dry-run] [--node NODE]",
         .text = "Makes the contacted node, or the named nodes, leave the cluster. Their data is "
-                "streamed to the new replicas, then they shut down.",
+                "streamed to the new replicas, then they delete their stores and shut down.",
         .examples = "columbactl decommission node4 --dry-run",
     },
     {

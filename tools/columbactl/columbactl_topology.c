@@ -217,7 +217,9 @@ void show_topology(const json_t *answer)
         return;
     }
     printf("Ring version %" JSON_INTEGER_FORMAT ", %s\n", version,
-           json_is_true(json_object_get(answer, "changing")) ? "changing" : "stable");
+           json_is_true(json_object_get(answer, "changing"))     ? "changing"
+           : json_is_false(json_object_get(answer, "confirmed")) ? "not confirmed by a quorum"
+                                                                 : "stable");
     replication_show(answer);
     nodes_show(answer);
     if (waits_for != NULL) {
@@ -271,6 +273,28 @@ static struct columba_future *look(struct tool *tool, const char *node, const ch
         *out_answer = json_loads(columba_future_json(asked), 0, NULL);
     }
     return asked;
+}
+
+struct columba_future *topology_show(struct tool *tool, const char *node)
+{
+    static const char *const show = "show";
+    const struct timespec pause = {.tv_nsec = ASK_INTERVAL_NS};
+    for (unsigned looks = 0; looks < LOOKS_MAX; looks++) {
+        json_t *answer = NULL;
+        struct columba_future *asked = look(tool, node, "agreed", GATHERER_MS, &answer);
+        if (answer != NULL) {
+            json_decref(answer);
+            return asked;
+        }
+        const bool is_busy =
+            asked != NULL && strstr(columba_future_error(asked)->text, "is being read") != NULL;
+        columba_future_destroy(asked);
+        if (!is_busy) {
+            break;
+        }
+        nanosleep(&pause, NULL);
+    }
+    return columba_admin(tool->client, node, "topology", &show, 1, NULL);
 }
 
 enum goal {
@@ -534,11 +558,26 @@ static bool is_too_early(const struct columba_future *asked)
 struct columba_future *topology_abort(struct tool *tool, const char *node)
 {
     const struct timespec pause = {.tv_nsec = ASK_INTERVAL_NS};
-    struct columba_future *asked = change_ask(tool, node);
-    for (unsigned looks = 1; looks < LOOKS_MAX && is_too_early(asked); looks++) {
-        columba_future_destroy(asked);
-        nanosleep(&pause, NULL);
-        asked = change_ask(tool, node);
+    struct columba_future *asked = topology_show(tool, node);
+    if (asked == NULL || columba_future_wait(asked) != COLUMBA_ERROR_OK) {
+        return asked;
     }
-    return asked;
+    char version[sizeof("-9223372036854775808")];
+    json_t *ring = json_loads(columba_future_json(asked), 0, NULL);
+    snprintf(version, sizeof version, "%" JSON_INTEGER_FORMAT, number_of(ring, "newest"));
+    json_decref(ring);
+    const char *arguments[ARGUMENTS_MAX + 3] = {"abort", version};
+    memcpy(arguments + 2, tool->arguments + 1, (tool->argument_count - 1) * sizeof(*arguments));
+    for (unsigned looks = 1;; looks++) {
+        columba_future_destroy(asked);
+        asked = columba_admin(tool->client, node, "topology", arguments, tool->argument_count + 1,
+                              NULL);
+        if (asked != NULL) {
+            (void)columba_future_wait(asked);
+        }
+        if (looks == LOOKS_MAX || !is_too_early(asked)) {
+            return asked;
+        }
+        nanosleep(&pause, NULL);
+    }
 }

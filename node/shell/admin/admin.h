@@ -176,6 +176,8 @@
  *
  * topology [show]             who is in the ring, and how far a change of it is (ring_watch.h)
  *   {"cluster": text, "version": n, "changing": bool,
+ *    "newest": n,                               that this node has heard of
+ *    "confirmed": bool,                         by a quorum: only in the answer to `agreed`
  *    "nodes": [{"name": text, "address": text,
  *               "state": "normal" | "joining" | "leaving" | "moving",
  *               "since": n,                     version; 0: always
@@ -187,8 +189,9 @@
  * topology agreed             likewise, after reading what the nodes have agreed on by now
  * topology history            {"history": [{"version": n, "unix_ms": n, "text": text}, …]}
  *   What became of the ring, the oldest first, since this node has been part of it.
- * topology abort [NAME…]      {"version": n, "document": hex}   what is under way is taken back,
- *                             or only what these nodes do
+ * topology abort VERSION [NAME…]
+ *                             {"version": n, "document": hex}   what is under way in that version
+ *                             is taken back, or only what these nodes do
  * topology join NAME ADDRESS PORT DATACENTER RACK TOKENS [GONE [--accept-data-loss]]
  *                             as above; of a node that joins, in
  *                             the place of one that is gone for good, or in its own without its
@@ -268,7 +271,8 @@ struct request;
       "result | list DIR",                                                                         \
       "result list")                                                                               \
     X(topology,                                                                                    \
-      "topology show | topology agreed | topology history | topology abort [NAME...] [--dry-run]", \
+      "topology show | topology agreed | topology history | topology abort VERSION "               \
+      "[NAME...] [--dry-run]",                                                                     \
       "- show agreed history")                                                                     \
     X(decommission, "decommission [NAME...] [--dry-run]", "--dry-run")                             \
     X(removenode, "removenode NAME... [--accept-data-loss] [--dry-run]", "")                       \

@@ -369,21 +369,30 @@ void move_run(const struct call *call)
 
 /* ---- how it is ---- */
 
+/* abort VERSION [NAME…]: the version names the change, so a late copy cannot abort the next one. */
 static void abort_run(const struct call *call)
 {
+    const struct topology *topology = call->node->topology;
     struct ring_change take_back = {.kind = RING_ABORT};
     const uint32_t count = call_given_count(call);
-    if (count > 1) {
-        take_back.name = call->arguments[1];
-        take_back.others = call->arguments + 2;
-        take_back.other_count = count - 2;
+    uint32_t version;
+    if (count > 2) {
+        take_back.name = call->arguments[2];
+        take_back.others = call->arguments + 3;
+        take_back.other_count = count - 3;
     }
-    if (call->node->topology->nodes[call->node->self].state == MEMBER_JOINING) {
+    if (count < 2 || !call_number(call, 1, &version) || (count > 2 && take_back.name.size == 0)) {
+        answer_usage(call); /* an empty name would mean all */
+    } else if (topology->nodes[call->node->self].state == MEMBER_JOINING) {
         /* The others hear of a version from who has proposed it, and may not know this one yet. */
         request_refuse(call->node, call->request, ERR_INVALID,
                        "this node is still joining: use another node (--node)");
-    } else if (count > 1 && take_back.name.size == 0) {
-        answer_usage(call); /* it would mean all */
+    } else if (version > topology->version) {
+        request_refuse(call->node, call->request, ERR_UNAVAILABLE, RING_ABORT_TOO_EARLY);
+    } else if (version < topology->version) {
+        request_refuse(call->node, call->request, ERR_INVALID,
+                       "the ring has changed again, so nothing was aborted: see `columbactl "
+                       "topology show`");
     } else if (is_dry(call)) {
         ring_plan(call->node, &take_back, call->request);
     } else {

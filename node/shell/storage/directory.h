@@ -7,10 +7,10 @@
  *              start in which the store was last opened; the other nodes' directories, by host id;
  *              the ring, once the nodes have changed it (ring_record.h); the cluster format
  *              (node/upgrade/format_record.h); after a restore, "restored": {"at_ms", "from"}
- *              (lineage.h) and "unmet", the hosts that have yet to show that they were restored too
- *   progress.json how far it has come, and the other nodes' directories (progress.h)
- *   ring.history what became of the ring, for people (ring_history.h)
- *   corruption empty; dated when corrupt data was last found (corruption.h)
+ *              (lineage.h) and "unmet", the hosts that have yet to show that they were restored
+ * too; "handed_over" once the node has left (topology/departure.h) progress.json how far it has
+ * come, and the other nodes' directories (progress.h) ring.history what became of the ring, for
+ * people (ring_history.h) corruption empty; dated when corrupt data was last found (corruption.h)
  *   restoring/ only while the data are being made out of a backup (restore.h)
  *   verified/  only while the store is checked: a snapshot of it (verify.h)
  *   backup/    … and while a backup is made (backup.h)

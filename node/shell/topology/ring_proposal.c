@@ -77,7 +77,9 @@ static void wish_answer(struct node *node, uint32_t index, enum columba_error er
     } else if (error != COLUMBA_OK) {
         refuse(node, request, error, text);
     } else if (request != NULL && proposal->is_read_only) {
-        answer_json(node, request, ring_report(node));
+        json_t *report = ring_report(node);
+        json_object_set_new(report, "confirmed", json_true());
+        answer_json(node, request, report);
     } else if (request != NULL) {
         const struct slice document = proposal->document;
         answer_json(node, request, ring_record_tell(document_version(document), document));
@@ -198,8 +200,7 @@ static void just_changed(struct node *node)
 {
     proposal_end(node, ERR_UNAVAILABLE,
                  node->proposal.wishes[0].change.kind == RING_ABORT
-                     ? "the ring has just been changed, and this node does not work by that yet: "
-                       "try again in a second, or ask the first one of `columbactl topology show`"
+                     ? RING_ABORT_TOO_EARLY
                      : "the ring has just been changed: wait until `columbactl topology show` "
                        "reports nothing pending");
 }

@@ -31,6 +31,10 @@ struct request;
 #define RING_READ_MS 60000u
 /* Longer than those that wait for their turn take to ask again, so all of them have. */
 #define RING_GATHER_MS 1000u
+/* columbactl recognises this text, and tries again. */
+#define RING_ABORT_TOO_EARLY                                                                       \
+    "the ring has just been changed, and this node does not work by that yet: try again in a "     \
+    "second, or ask the first one of `columbactl topology show`"
 
 enum proposal_state { PROPOSAL_IDLE, PROPOSAL_READING, PROPOSAL_GATHERING, PROPOSAL_CHANGING };
 

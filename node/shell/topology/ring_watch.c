@@ -5,6 +5,7 @@
 #include "node/shell/node.h"
 #include "node/shell/report/report.h"
 #include "node/shell/storage/ring_history.h"
+#include "node/shell/topology/departure.h"
 #include "node/shell/topology/ring_absence.h"
 #include "ring/document.h"
 #include "ring/placement.h"
@@ -205,10 +206,11 @@ bool ring_is_reloading(const struct node *node)
 static void take_up(struct node *node)
 {
     struct ring_watch *ring = &node->ring;
-    char text[CONFIG_PROBLEM_BYTES];
+    char text[CONFIG_PROBLEM_BYTES] = "out of memory";
     ring->newer.refuses = ring->keeper.refuses;
     ring->newer.settled = ring->keeper.settled;
-    if (directory_ring_set(&node->directory, &ring->newer, text) != COLUMBA_OK) {
+    if (!departure_note(node) ||
+        directory_ring_set(&node->directory, &ring->newer, text) != COLUMBA_OK) {
         log_error(node->log, "ring", "%s; the newer version of the ring is not applied yet", text);
         return;
     }
@@ -394,11 +396,13 @@ json_t *ring_report(const struct node *node)
         snprintf(text, sizeof text, "%s is about to propose a change", (const char *)self.data);
         awaits = true;
     }
-    return json_pack("{s:o, s:o, s:I, s:b, s:o, s:o, s:o, s:o, s:o}", "node", report_text(self),
-                     "cluster", report_text(topology->cluster_name), "version",
-                     (json_int_t)topology->version, "changing",
-                     (int)(topology->is_changing || topology->is_parting), "nodes", nodes, "left",
-                     left, "replication", factors_report(topology, false), "becomes",
-                     topology->are_factors_changing ? factors_report(topology, true) : json_null(),
-                     "waits_for", awaits ? json_string(text) : json_null());
+    const uint64_t newer = node->ring.keeper.newer;
+    return json_pack(
+        "{s:o, s:o, s:I, s:I, s:b, s:b, s:o, s:o, s:o, s:o, s:o}", "node", report_text(self),
+        "cluster", report_text(topology->cluster_name), "version", (json_int_t)topology->version,
+        "newest", (json_int_t)(newer != 0 ? newer : topology->version), "confirmed", 0, "changing",
+        (int)(topology->is_changing || topology->is_parting || newer != 0), "nodes", nodes, "left",
+        left, "replication", factors_report(topology, false), "becomes",
+        topology->are_factors_changing ? factors_report(topology, true) : json_null(), "waits_for",
+        awaits ? json_string(text) : json_null());
 }

@@ -322,7 +322,8 @@ Nobody else is asked in place of a node that is named, and none for longer than 
   ! columbactl: ring: NOT_FOUND: gone
   ? netstats
   ! columbactl: netstats: NOT_FOUND: gone
-  ? topology
+  ? topology agreed
+  ? topology show
   ! columbactl: topology: NOT_FOUND: gone
   $ script -qec "columbactl ring --watch --format json --contact $SCRIPTED_NODE 2>err" /dev/null </dev/null | cut -c-9
   {"error":

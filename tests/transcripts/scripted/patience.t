@@ -18,8 +18,9 @@ Nothing is under way, and yet it is refused ten times.
         1 ! columbactl: removenode: UNAVAILABLE: b stands in the way
        10 ? removenode a
        10 ? topology show
-  $ answers 'UNAVAILABLE b does not work by that yet'; ctl topology abort
-  ? topology abort (10 times)
+  $ answers '{newest:8}' 'UNAVAILABLE b does not work by that yet'; ctl topology abort
+  ? topology agreed
+  ? topology abort 8 (10 times)
   ! columbactl: topology: UNAVAILABLE: b does not work by that yet
   [2]
 

@@ -7,7 +7,7 @@ The ring, its changes, and keyspaces.
   >   $(member d normal true 7 7 6 ', rebuilding:true'), $(member e joining true 7 7 6),
   >   $(member f leaving true 7 7 6), $(member g moving true 7 7 6), $(member h normal true 7 7 7)]}"
   $ ctl topology
-  ? topology
+  ? topology agreed
   Ring version 7, changing
   Replicas: dc1=3,dc2=1, becoming dc1=5
   Node Address State   Progress
@@ -20,6 +20,10 @@ The ring, its changes, and keyspaces.
   g    g:7411  moving  streaming or cleaning up
   h    h:7411  normal  done
   Queued: a is away
+  $ answers 'UNAVAILABLE no quorum' '{version:7, changing:false, confirmed:false, nodes:[]}'; ctl topology | head -3
+  ? topology agreed
+  ? topology show
+  Ring version 7, not confirmed by a quorum
   $ answers '{history:[{version:2, unix_ms:1700000000000, text:"b joins"}, {version:3, unix_ms:1700000061000, text:"b is in"}]}'
   $ ctl topology history; answers '{history:[]}'; ctl topology history
   ? topology history
@@ -49,12 +53,11 @@ The ring, its changes, and keyspaces.
   a     25.5% of all data 2.0 KiB
   b    100.0% of all data 5 bytes
   Nothing was changed. It would move 4.0 KiB, in about 12 s
-  $ for words in decommission 'removenode a b --accept-data-loss' 'alter replication dc1=5' 'topology abort a b'; do
+  $ for words in decommission 'removenode a b --accept-data-loss' 'alter replication dc1=5'; do
   >     ctl $words --dry-run | head -1; done
   ? decommission --dry-run
   ? removenode a b --accept-data-loss --dry-run
   ? alter replication dc1=5 --dry-run
-  ? topology abort a b --dry-run
   $ answers 'UNAVAILABLE b joins'; ctl decommission --dry-run
   ? decommission --dry-run
   ! columbactl: decommission: UNAVAILABLE: b joins
@@ -102,15 +105,18 @@ A change waits for its turn, and says so once. What the node did not know yet is
 
 Only what comes too early is taken back at a second try.
 
-  $ answers 'UNAVAILABLE b does not work by that yet' '{version:9}'; ctl topology abort b --format json
-  ? topology abort b (2 times)
+  $ answers '{newest:8}' 'UNAVAILABLE b does not work by that yet' '{version:9}'; ctl topology abort b --dry-run --format json
+  ? topology agreed
+  ? topology abort 8 b --dry-run (2 times)
   {"version":9}
-  $ answers "$no"; ctl topology abort
-  ? topology abort
+  $ answers '{newest:8}' "$no"; ctl topology abort
+  ? topology agreed
+  ? topology abort 8
   ! columbactl: topology: UNAVAILABLE: b joins
   [2]
-  $ answers 'INVALID b does not work by that yet'; ctl topology abort
-  ? topology abort
+  $ answers '{newest:8}' 'INVALID b does not work by that yet'; ctl topology abort
+  ? topology agreed
+  ? topology abort 8
   ! columbactl: topology: INVALID: b does not work by that yet
   [1]
 

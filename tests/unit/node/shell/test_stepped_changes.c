@@ -165,7 +165,7 @@ static void factors_and_levels_are_altered(void **state)
     expect(0, "keyspace create other", "UNAVAILABLE: ~one change at a time");
     for (unsigned i = 0; i < 3; i++) { /* a refusal does not keep its end from being proposed */
         await_version(i, 2);
-        await(i, "topology abort node9", "INVALID: ");
+        await(i, "topology abort 2 node9", "INVALID: ");
     }
     await(0, "topology", "{'version': 3, 'waits_for': '~is cleaning up'}");
     expect(0, "keyspace create other --dry-run", "{}"); /* no range would move */
@@ -235,7 +235,7 @@ static void what_is_asked_for_within_a_second_begins_together(void **state)
     stepped_answer_is(&cannot, "UNAVAILABLE: ~one change at a time");
     stepped_answer_is(&moves, "{'version': 2}");
     stepped_answer_is(&leaves, "{'version': 2}");
-    expect(0, "topology abort", "UNAVAILABLE: ~this node does not work by that yet");
+    expect(0, "topology abort 2", "UNAVAILABLE: ~this node does not work by that yet");
     expect(0, "keyspace create other", "UNAVAILABLE: ");
 
     /* One's part is taken back, and the other one goes on. */
@@ -244,12 +244,12 @@ static void what_is_asked_for_within_a_second_begins_together(void **state)
     expect(0, "topology",
            "{'nodes': ['among', {'name': 'node1', 'state': 'moving'},"
            " {'name': 'node2', 'state': 'leaving'}]}");
-    expect(0, "topology abort ", "INVALID: usage: topology");
-    expect(0, "topology abort node2 node3 --dry-run", "INVALID: ~\"node3\" is not joining");
-    expect(0, "topology abort node2 --dry-run",
+    expect(0, "topology abort 2 ", "INVALID: usage: topology");
+    expect(0, "topology abort 2 node2 node3 --dry-run", "INVALID: ~\"node3\" is not joining");
+    expect(0, "topology abort 2 node2 --dry-run",
            "{'moves': [{'node': 'node1'}, '...'], 'seconds': 8}");
-    expect(0, "topology abort --dry-run", "{'moves': [], 'seconds': 3}");
-    expect(0, "topology abort node2", "{'version': 3}");
+    expect(0, "topology abort 2 --dry-run", "{'moves': [], 'seconds': 3}");
+    expect(0, "topology abort 2 node2", "{'version': 3}");
     stepped.nodes[2].is_frozen = false;
     await_version(0, 3);
     expect(0, "topology",
@@ -257,6 +257,18 @@ static void what_is_asked_for_within_a_second_begins_together(void **state)
            " {'name': 'node2', 'state': 'normal'}]}");
     await_rest(0, 5);
     expect(0, "status", "{'nodes': [{'tokens': 4}, {'tokens': 6}, {'tokens': 4}, {}]}");
+
+    /* A late copy does not abort the next change, and a version cannot be left out. */
+    expect(0, "topology", "{'confirmed': false, 'changing': false, 'newest': 5}");
+    await(0, "topology agreed", "{'confirmed': true}");
+    await(0, "move node1 4", "{'version': 6}");
+    expect(0, "topology", "{'changing': true, 'newest': 6}");
+    await_version(0, 6);
+    stepped.nodes[2].is_frozen = true;
+    expect(0, "topology abort 2", "INVALID: the ring has changed again");
+    expect(0, "topology abort", "INVALID: usage: topology");
+    expect(0, "topology abort 6", "{'version': 7}");
+    stepped.nodes[2].is_frozen = false;
 }
 
 static void one_that_goes_on_leaving_is_shown_so(void **state)
@@ -270,7 +282,7 @@ static void one_that_goes_on_leaving_is_shown_so(void **state)
     await_version(0, 2);
     waits_for("node2", unsettled, "has not finished streaming");
     stepped.nodes[2].is_frozen = true;
-    expect(0, "topology abort node2", "{'version': 3}");
+    expect(0, "topology abort 2 node2", "{'version': 3}");
     stepped.nodes[2].is_frozen = false;
     await_version(0, 3);
     expect(0, "topology",
@@ -290,7 +302,7 @@ static void one_that_goes_on_joining_is_shown_so_and_not_waited_for_as_one_that_
     expect(0, "topology join node2 127.0.0.1 9 dc1 r2 4", "{'version': 2}");
     stepped_answer_is(&client, "{'version': 2}");
     await_version(0, 2);
-    await(0, "topology abort node1", "{'version': 3}");
+    await(0, "topology abort 2 node1", "{'version': 3}");
     await_version(0, 3);
     expect(0, "status",
            "{'nodes': [{}, {'joining': false, 'leaving': true}, {'joining': true, 'leaving': "
@@ -394,7 +406,7 @@ static void without_a_quorum_nothing_is_changed_and_the_missing_are_named(void *
     await_down(0, 1);
     await_down(0, 2);
     await(0, "topology agreed", "UNAVAILABLE: " NO_QUORUM "~needed. Missing: node");
-    expect(0, "topology abort", "UNAVAILABLE: " NO_QUORUM "~, node");
+    expect(0, "topology abort 1", "UNAVAILABLE: " NO_QUORUM "~, node");
     await(0, "topology", "{'waits_for': '~cannot be reached, nor can a quorum of the topology'}");
     stepped.nodes[1].is_frozen = stepped.nodes[2].is_frozen = false;
     await(0, "topology agreed", "{}");

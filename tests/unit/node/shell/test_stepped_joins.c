@@ -48,7 +48,7 @@ static void joins(void)
     expect(2, "topology",
            "{'version': 2, 'nodes': ['among', {'name': 'node2', 'state': 'joining',"
            " 'since': 2, 'refuses': 2}]}");
-    expect(2, "topology abort", "INVALID: this node is still joining");
+    expect(2, "topology abort 2", "INVALID: this node is still joining");
     await(0, "topology", "{'version': 3, 'changing': false, 'waits_for': null}");
     expect(0, "status",
            text_of("{'nodes': [{}, {}, {'name': 'node2', 'address': '127.0.0.1:%u', 'rack': 'r2',"
@@ -111,9 +111,9 @@ static void a_join_is_taken_back_without_the_node_that_was_to_join(void **state)
     await(1, "topology", "{'version': 2}");
     await(0, "topology", "{'waits_for': '~Its join is aborted after ten minutes'}");
     stepped_stop(1);
-    await(0, "topology abort", "UNAVAILABLE: the agreed topology~Missing: node");
+    await(0, "topology abort 2", "UNAVAILABLE: the agreed topology~Missing: node");
     assert_int_equal(stepped_start(1), COLUMBA_OK);
-    await(0, "topology abort", "{'version': 3}");
+    await(0, "topology abort 2", "{'version': 3}");
 }
 
 static void the_only_node_takes_a_join_back_alone(void **state)
@@ -128,7 +128,7 @@ static void the_only_node_takes_a_join_back_alone(void **state)
     const struct message_node *nodes = shell_client_ask(&client, &hello).welcome.nodes;
     assert_int_equal(nodes[0].since + nodes[1].since, 2); /* clients are told since when */
     shell_client_close(&client);
-    await(0, "topology abort", "{'version': 3}");
+    await(0, "topology abort 2", "{'version': 3}");
     await(0, "topology", "{'changing': false, 'nodes': [{'name': 'node0'}]}");
 }
 

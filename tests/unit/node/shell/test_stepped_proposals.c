@@ -160,7 +160,7 @@ static void nothing_is_proposed_over_what_is_not_read_or_not_understood(void **s
         {holding((struct message_register_state){.value = document(2, "best", 9)}), unusable},
     };
     for (size_t i = 0; i < 2 * sizeof reads / sizeof *reads; i++) {
-        stepped_order(&client, 0, i % 2 == 0 ? "keyspace create a" : "topology abort");
+        stepped_order(&client, 0, i % 2 == 0 ? "keyspace create a" : "topology abort 1");
         answer(MESSAGE_REGISTER_READ, reads[i / 2].found);
         stepped_answer_is(&client, reads[i / 2].refusal);
         nothing_is_asked();
@@ -241,8 +241,8 @@ static void only_taking_a_change_back_does_without_reading(void **state)
         const char *refusal;
     } cases[] = {{"topology agreed", COLUMBA_OK, "UNAVAILABLE: " NO_QUORUM},
                  {"keyspace create a", COLUMBA_OK, "UNAVAILABLE: " NO_QUORUM},
-                 {"topology abort", ERR_UNAVAILABLE, "UNAVAILABLE: " NO_QUORUM},
-                 {"topology abort", ERR_TIMEOUT, UNKNOWN}};
+                 {"topology abort 2", ERR_UNAVAILABLE, "UNAVAILABLE: " NO_QUORUM},
+                 {"topology abort 2", ERR_TIMEOUT, UNKNOWN}};
     const struct message second = holding((struct message_register_state){.value = version_of(2)});
     answer(MESSAGE_REGISTER_READ, second); /* as after every start */
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
@@ -258,7 +258,7 @@ static void only_taking_a_change_back_does_without_reading(void **state)
         stepped_answer_is(&client, cases[i].refusal);
     }
     /* Nor of a version that is known to be over. */
-    stepped_order(&client, 0, "topology abort");
+    stepped_order(&client, 0, "topology abort 2");
     stepped_pass(0);
     turn_begin(stepped.nodes[0].node);
     assert_true(ring_learn(stepped.nodes[0].node, version_of(3), false));

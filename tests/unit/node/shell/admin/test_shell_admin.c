@@ -107,7 +107,7 @@ static void of_a_cluster_that_is_well(void **state)
                        " 'values': {'status': 'NORMAL', 'rack': '+', 'release_version': '+'}},"
                        " {}, {}]}"},
         {"topology history", "{'history': []}"},
-        {"topology abort", "INVALID: cluster \"test\" has no topology change in progress"},
+        {"topology abort 1", "INVALID: cluster \"test\" has no topology change in progress"},
         {"topology join node3 127.0.0.1 9 dc1 r3 16 --dry-run",
          "{'moves': [{'node': 'node3', 'share': '+'}], 'seconds': '+'}"},
         {"alter replication dc1=2 --dry-run", "{'moves': [], 'bytes': 0, 'seconds': '+'}"},
@@ -124,7 +124,7 @@ static void of_a_cluster_that_is_well(void **state)
         {"topology join node3", "INVALID: usage: topology"},
         {"topology agreed", "{'version': 1}"},
         {"decommission node9", "INVALID: node \"node9\" is not part of the cluster"},
-        {"topology abort node2", "INVALID: cluster"},
+        {"topology abort 1 node2", "INVALID: cluster"},
         {"move node1 9 --dry-run", "{'moves': [], 'seconds': '+'}"},
         {"move node1 9x --dry-run", "INVALID: usage: move"},
         {"move node1 1000 --dry-run", "INVALID: node \"node1\" can have 1 to 256"},
