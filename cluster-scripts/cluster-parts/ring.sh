@@ -25,9 +25,25 @@ has_left() {
     done
 }
 
+are_all_awake() { [[ -z $(comm -23 <(members | sort) <(awake | sort)) ]]; }
+
+# Becomes a process that ends with the change. `topology wait` also waits for nodes that are down.
+change_await() {
+    ! are_all_awake ||
+        exec "$bin/columbactl" --contact "$(contacts)" --timeout $((ring_seconds * 1000)) topology wait
+    local deadline=$((SECONDS + ring_seconds))
+    # shellcheck disable=SC2016
+    until [[ $(ring '.version as $version | .confirmed and (.changing | not) and
+        all(.nodes[] | select(.there); .settled >= $version)') == true ]]; do
+        ((SECONDS < deadline)) || exit 2
+        sleep 0.2
+    done
+    exec "$bin/columbactl" --contact "$(contacts)" topology show
+}
+
 # comes_to_rest [I…]: waits until no change of the ring is under way; fails if one of these nodes ends.
 comes_to_rest() {
-    "$bin/columbactl" --contact "$(contacts)" --timeout $((ring_seconds * 1000)) topology wait 9>&- &
+    change_await 9>&- &
     local waiting=$! i
     (
         trap 'kill "$waiting" 2>/dev/null || true' EXIT
@@ -66,6 +82,22 @@ newcomer() {
     distance_route
 }
 
+# must_be_welcome FIRST: a join that needs a node which is down would wait for it without end. If so,
+# the newcomers from FIRST on are unmade. Each try has other tokens, which may need other nodes.
+must_be_welcome() {
+    local said i deadline=$((SECONDS + down_seconds))
+    until said=$("$bin/columbad" --config "$dir/node$1/columbad.yaml" --dry-run 2>&1); do
+        if ((SECONDS >= deadline)); then
+            nodes_write $(($1 - 1))
+            for ((i = $1; i <= nodes; i++)); do
+                rm -rf "$dir/node$i" "$dir/keys/node$i.node"
+            done
+            die "no node was added: ${said#*columbad.yaml: }"
+        fi
+        sleep 0.2
+    done
+}
+
 command_add() {
     local n known dc=dc1 rack='' count=1 added=()
     repeats_warn "$@"
@@ -82,18 +114,16 @@ command_add() {
     [[ $count =~ ^[1-9][0-9]?$ ]] || wrong_usage "add: --count needs a number"
     lock
     left_note
-    for n in $(members); do
-        is_running "$n" ||
-            die "node $n is not running, and all nodes must take part: 'columba-cluster start $n', or" \
-                "'replace $n' or 'remove $n' if it is permanently lost"
-        ! is_paused "$n" || die "node $n is paused, and all nodes must take part: 'columba-cluster resume $n'"
-    done
     ((nodes + count <= nodes_max)) || die "a cluster can have at most $nodes_max nodes"
-    known=$(contacts)
+    local is_whole=true
+    are_all_awake || is_whole=false
+    known=$(for n in $(awake); do address "$n"; done | paste -sd,)
+    [[ -n $known ]] || die "no node is running: start them with 'columba-cluster up'"
     while ((${#added[@]} < count)); do
         newcomer "$dc ${rack:-rack$((nodes + 1))}" "$known"
         added+=("$nodes")
     done
+    $is_whole || must_be_welcome "${added[0]}"
     for n in "${added[@]}"; do
         spawn "$n"
     done
