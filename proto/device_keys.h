@@ -15,6 +15,12 @@ static inline struct slice device_keys_suspension(void)
     return slice_of("", 1);
 }
 
+/* The key of the row that bars the older keys which are bound to no device. It sorts second. */
+static inline struct slice device_keys_fence(void)
+{
+    return slice_of("\0", 2);
+}
+
 /* The key of the row with the set of devices that named themselves lately (call_login.c). */
 static inline struct slice device_keys_recent_names(void)
 {
@@ -33,7 +39,8 @@ static inline bool device_keys_resembles(struct slice key, struct slice column)
     const size_t public_bytes = DEVICE_KEYS_PIN_BYTES - 1;
     const bool is_of_key = key.size == public_bytes || key.size == DEVICE_KEYS_PIN_BYTES ||
                            key.size == public_bytes + ID_BYTES;
-    return (is_of_key || slice_equal(key, device_keys_recent_names())) &&
+    return (is_of_key || slice_equal(key, device_keys_fence()) ||
+            slice_equal(key, device_keys_recent_names())) &&
            slice_equal(column, slice_of_text(DEVICE_KEYS_COLUMN));
 }
 

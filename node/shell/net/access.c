@@ -4,6 +4,7 @@
 #include <xxhash.h>
 
 #include "base/assert.h"
+#include "base/hlc.h"
 #include "proto/device_keys.h"
 #include "proto/request.h"
 #include "proto/wide.h"
@@ -52,7 +53,8 @@ static bool delegated_task_init(const struct access *access, const struct access
                                 const struct message *request, struct access_task *out_task)
 {
     const struct delegation *as = caller->delegation;
-    const bool unlinks = request->type == MESSAGE_DEVICE_UNLINK;
+    const bool unlinks =
+        request->type == MESSAGE_DEVICE_UNLINK && !id_is_zero(&request->device_unlink.device);
     const bool checks = unlinks || !lease_is_valid(access, caller);
     if (!checks || !request_may(request, &as->user)) {
         return false;
@@ -111,8 +113,12 @@ bool access_task_init(const struct access *access, const struct access_caller *c
     if (step == ACCESS_DONE && (!is_user || caller->now_ms < access->checked_until_ms)) {
         return false;
     }
-    *out_task = (struct access_task){
-        .step = is_user ? ACCESS_CHECK : step, .after_check = step, .user = user, .device = device};
+    *out_task = (struct access_task){.step = is_user ? ACCESS_CHECK : step,
+                                     .after_check = step,
+                                     .user = user,
+                                     .device = device,
+                                     .issued_ms = caller->certificate->issued_ms,
+                                     .is_of_user_key = is_user};
     memcpy(out_task->own, caller->certificate->key, NOISE_KEY_BYTES);
     if (!id_is_zero(&access->pinned)) {
         pin_follow(access, out_task);
@@ -164,6 +170,7 @@ static struct message own_rows_read(struct access_task *task)
     uint8_t key[ACCESS_ROW_KEY_BYTES] = {0};
     memcpy(key, task->own, NOISE_KEY_BYTES);
     writer_sized(&keys, device_keys_suspension());
+    writer_sized(&keys, device_keys_fence());
     writer_sized(&keys, slice_of(key, NOISE_KEY_BYTES));
     writer_sized(&keys, slice_of(key, DEVICE_KEYS_PIN_BYTES));
     if (task->after_check == ACCESS_BIND) {
@@ -173,23 +180,32 @@ static struct message own_rows_read(struct access_task *task)
     COLUMBA_ASSERT(!keys.failed);
     read.wide_read.keys = writer_done(&keys);
     read.wide_read.limit = CHECK_ROWS;
-    read.wide_read.consistency = task->is_weak ? CONSISTENCY_ONE : task->level;
     return read;
 }
 
-static struct message suspension_read(struct access_task *task)
+/* The first of the key's bindings. */
+static struct message binding_read(struct access_task *task)
 {
-    struct message read = rows_read(task, slice_of(NULL, 0));
-    struct writer keys = writer_of(task->row_key, sizeof task->row_key);
-    writer_sized(&keys, device_keys_suspension());
-    COLUMBA_ASSERT(!keys.failed);
-    read.wide_read.keys = writer_done(&keys);
-    read.wide_read.limit = CHECK_ROWS;
-    read.wide_read.consistency = task->is_weak ? CONSISTENCY_ONE : task->level;
+    uint8_t *from = task->row_key;
+    uint8_t *to = from + ACCESS_ROW_KEY_BYTES;
+    memcpy(from, task->own, NOISE_KEY_BYTES);
+    memset(from + NOISE_KEY_BYTES, 0, ID_BYTES);
+    memcpy(to, task->own, NOISE_KEY_BYTES);
+    memset(to + NOISE_KEY_BYTES, UINT8_MAX, ID_BYTES + 1);
+    struct message read = rows_read(task, slice_of(from, ACCESS_ROW_KEY_BYTES));
+    read.wide_read.to = slice_of(to, ACCESS_ROW_KEY_BYTES + 1);
+    read.wide_read.limit = 1;
     return read;
 }
 
-static struct message row_write(struct access_task *task, const uint8_t *key, size_t row_key_bytes)
+static struct slice binding_key(struct access_task *task, const struct id *device)
+{
+    memcpy(task->row_key, task->own, NOISE_KEY_BYTES);
+    memcpy(task->row_key + NOISE_KEY_BYTES, device->bytes, ID_BYTES);
+    return slice_of(task->row_key, ACCESS_ROW_KEY_BYTES);
+}
+
+static struct message row_write(struct access_task *task, struct slice key)
 {
     const struct wide_column column = {.kind = WIDE_LAST,
                                        .name = slice_of_text(DEVICE_KEYS_COLUMN),
@@ -197,11 +213,9 @@ static struct message row_write(struct access_task *task, const uint8_t *key, si
     struct writer columns = writer_of(task->columns, sizeof task->columns);
     wide_column_write(&columns, &column);
     COLUMBA_ASSERT(!columns.failed);
-    memcpy(task->row_key, key, NOISE_KEY_BYTES);
-    memcpy(task->row_key + NOISE_KEY_BYTES, task->device.bytes, ID_BYTES);
     return (struct message){.type = MESSAGE_WIDE_WRITE,
                             .wide_write = {.partition = device_keys_partition(&task->user),
-                                           .key = slice_of(task->row_key, row_key_bytes),
+                                           .key = key,
                                            .columns = writer_done(&columns),
                                            .consistency = task->level}};
 }
@@ -224,17 +238,21 @@ struct message access_question(struct access_task *task)
     case ACCESS_PINNED:
         return (struct message){.type = MESSAGE_DEVICES_READ,
                                 .devices_read = {.user = task->user, .caller = task->pinned}};
-    case ACCESS_SUSPENSION:
-        return suspension_read(task);
     case ACCESS_BIND:
-        return row_write(task, task->own, ACCESS_ROW_KEY_BYTES);
+        return row_write(task, binding_key(task, &task->device));
+    case ACCESS_SEEK:
+        return binding_read(task);
+    case ACCESS_SPARE:
+        return row_write(task, binding_key(task, &(struct id){{0}}));
+    case ACCESS_FENCE:
+        return row_write(task, device_keys_fence());
     case ACCESS_LIST:
         return (struct message){.type = MESSAGE_DEVICES_READ, .devices_read = {.user = task->user}};
     case ACCESS_SCAN:
         return rows_read(task, slice_of(task->from, task->from_bytes));
     default:
         COLUMBA_ASSERT(task->step == ACCESS_BAR);
-        return row_write(task, task->barred, NOISE_KEY_BYTES);
+        return row_write(task, slice_of(task->barred, NOISE_KEY_BYTES));
     }
 }
 
@@ -251,6 +269,18 @@ static void bound_note(struct access *access, struct access_task *task, uint64_t
     access->bound = task->device;
     access->bound_until_ms = until_ms;
     task->step = ACCESS_DONE;
+}
+
+/* Sets task->fenced if the page has a fence that is not older than the key. */
+static bool fence_applies(struct access_task *task, const struct message_wide_page *page)
+{
+    if (page->row_count == 0 || !slice_equal(page->rows[0].key, device_keys_fence())) {
+        return false;
+    }
+    struct reader columns = reader_of(page->rows[0].columns);
+    struct wide_column column;
+    return wide_column_next(&columns, &column) && task->issued_ms <= hlc_unix_ms(column.stamp) &&
+           id_from_slice(column.value, &task->fenced);
 }
 
 static void own_rows_take(struct access *access, struct access_task *task,
@@ -271,8 +301,27 @@ static void own_rows_take(struct access *access, struct access_task *task,
             pin_follow(access, task);
         } else if (task->step == ACCESS_BIND && binds(row, &task->device)) {
             bound_note(access, task, UINT64_MAX);
+            access->passes_fences = true;
         }
     }
+    if (!access->passes_fences && id_is_zero(&access->pinned) && id_is_zero(&access->unlinked) &&
+        fence_applies(task, page)) {
+        access->checked_until_ms = 0;
+        task->step = ACCESS_SEEK;
+    }
+}
+
+static void binding_take(struct access *access, struct access_task *task,
+                         const struct message_wide_page *page, uint64_t now_ms)
+{
+    if (page->row_count == 0) {
+        access->unlinked = task->fenced;
+        task->step = ACCESS_DONE;
+        return;
+    }
+    access->passes_fences = true;
+    access->checked_until_ms = now_ms + ACCESS_LEASE_MS;
+    task->step = task->after_check;
 }
 
 static bool shows_suspension(const struct message_wide_page *page)
@@ -280,60 +329,12 @@ static bool shows_suspension(const struct message_wide_page *page)
     return page->row_count > 0 && slice_equal(page->rows[0].key, device_keys_suspension());
 }
 
-static bool may_ask_one(const struct access_task *task, enum columba_error error)
-{
-    return !task->is_weak &&
-           (error == ERR_UNAVAILABLE || error == ERR_TIMEOUT || error == ERR_STARTING);
-}
-
-/* A user whose replicas are down can still use conversations whose replicas are up. */
-static enum columba_error check_failed(struct access *access, struct access_task *task,
-                                       enum columba_error error, uint64_t now_ms)
-{
-    if (may_ask_one(task, error)) {
-        task->is_weak = true;
-    } else if (error == ERR_UNAVAILABLE) {
-        own_rows_take(access, task, &(struct message_wide_page){.row_count = 0}, now_ms);
-    } else {
-        return error;
-    }
-    return COLUMBA_OK;
-}
-
-/* As in check_failed, the user is admitted if no replica is up. */
-static enum columba_error suspension_checked(struct access *access, struct access_task *task,
-                                             const struct message *answer, uint64_t now_ms)
-{
-    const enum columba_error error =
-        answer->type == MESSAGE_STATUS ? answer->status.error : COLUMBA_OK;
-    if (may_ask_one(task, error)) {
-        task->is_weak = true;
-        return COLUMBA_OK;
-    }
-    if (error != COLUMBA_OK && error != ERR_UNAVAILABLE) {
-        return error;
-    }
-    if (answer->type == MESSAGE_WIDE_PAGE && shows_suspension(&answer->wide_page)) {
-        return ERR_SUSPENDED;
-    }
-    if (id_is_zero(&task->delegation.user)) {
-        access->checked_until_ms = now_ms + ACCESS_LEASE_MS;
-    } else {
-        lease_renew(access, &task->delegation, now_ms);
-    }
-    task->step = task->after_check;
-    return COLUMBA_OK;
-}
-
-/* Without a quorum the device counts as linked. No gateway renews its certificate meanwhile. */
 static enum columba_error pinned_checked(struct access *access, struct access_task *task,
                                          enum columba_error error, uint64_t now_ms)
 {
     if (error == ERR_UNLINKED) {
         access->unlinked = access->pinned;
         task->step = ACCESS_DONE;
-    } else if (error == ERR_UNAVAILABLE) {
-        task->step = ACCESS_SUSPENSION;
     } else if (error == COLUMBA_OK) {
         access->checked_until_ms = now_ms + ACCESS_LEASE_MS;
         task->step = task->after_check;
@@ -355,6 +356,7 @@ static enum columba_error linked_take(struct access_task *task,
             task->linked[task->linked_count++] = devices->rows[i].device;
         }
     }
+    task->needs_fence = task->linked_count < devices->row_count || devices->more;
     task->step = ACCESS_SCAN;
     return COLUMBA_OK;
 }
@@ -386,10 +388,30 @@ static bool is_spared(const struct access_task *task, const struct message_wide_
     return is_needed;
 }
 
+/* By a bound key, by a pinned one, or through a gateway with a secret. */
+static bool tells_how_device_connects(const struct message_wide_row *row, const struct id *device)
+{
+    const struct slice id = slice_of(device->bytes, ID_BYTES);
+    struct reader columns = reader_of(row->columns);
+    struct wide_column column;
+    return binds(row, device) || slice_equal(row->key, id) ||
+           (row->key.size == DEVICE_KEYS_PIN_BYTES && wide_column_next(&columns, &column) &&
+            slice_equal(column.value, id));
+}
+
+static enum access_step step_after_scan(const struct access_task *task)
+{
+    if (!task->needs_fence) {
+        return ACCESS_DONE;
+    }
+    return task->is_of_user_key && id_is_zero(&task->pinned) ? ACCESS_SPARE : ACCESS_FENCE;
+}
+
 static void scan_take(struct access_task *task, const struct message_wide_page *page)
 {
     for (uint32_t i = 0; i < page->row_count; i++) {
         const uint8_t *key = page->rows[i].key.data;
+        task->needs_fence &= !tells_how_device_connects(&page->rows[i], &task->device);
         if (binds(&page->rows[i], &task->device) &&
             memcmp(key, task->barred, NOISE_KEY_BYTES) > 0 && !is_spared(task, page, key)) {
             memcpy(task->barred, key, NOISE_KEY_BYTES);
@@ -398,7 +420,7 @@ static void scan_take(struct access_task *task, const struct message_wide_page *
         }
     }
     if (!page->more || page->next.size >= sizeof task->from) {
-        task->step = ACCESS_DONE;
+        task->step = step_after_scan(task);
         return;
     }
     memcpy(task->from, page->next.data, page->next.size);
@@ -418,19 +440,11 @@ enum columba_error access_answered(struct access *access, struct access_task *ta
     if (task->step == ACCESS_PINNED) {
         return pinned_checked(access, task, error, now_ms);
     }
-    if (task->step == ACCESS_SUSPENSION) {
-        return suspension_checked(access, task, answer, now_ms);
-    }
     if (error == ERR_UNLINKED && !task->is_own_session) {
         return ERR_UNTRUSTED;
     }
-    if (error == ERR_UNAVAILABLE && task->step == ACCESS_DEVICE &&
-        id_is_zero(&task->delegation.device)) {
-        task->step = ACCESS_SUSPENSION;
-        return COLUMBA_OK;
-    }
     if (error != COLUMBA_OK) {
-        return task->step == ACCESS_CHECK ? check_failed(access, task, error, now_ms) : error;
+        return error;
     }
     if (task->step == ACCESS_DEVICE) {
         lease_renew(access, &task->delegation, now_ms);
@@ -445,12 +459,18 @@ enum columba_error access_answered(struct access *access, struct access_task *ta
         task->step = ACCESS_SCAN;
         return COLUMBA_OK;
     }
+    if (task->step == ACCESS_SPARE || task->step == ACCESS_FENCE) {
+        task->step = task->step == ACCESS_SPARE ? ACCESS_FENCE : ACCESS_DONE;
+        return COLUMBA_OK;
+    }
     COLUMBA_ASSERT(answer->type == MESSAGE_WIDE_PAGE);
     if (task->step == ACCESS_CHECK) {
         if (shows_suspension(&answer->wide_page)) {
             return ERR_SUSPENDED;
         }
         own_rows_take(access, task, &answer->wide_page, now_ms);
+    } else if (task->step == ACCESS_SEEK) {
+        binding_take(access, task, &answer->wide_page, now_ms);
     } else {
         scan_take(task, &answer->wide_page);
     }

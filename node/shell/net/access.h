@@ -10,6 +10,8 @@
  *                    after the certificate, so short-lived keys leave nothing to bar
  *     DEVICE         the hash of the device's secret, for gateways (client/calls/call_login.c)
  *     0              the user is suspended (node/core/request/suspend.c)
+ *     0 0            the fence: a device was unlinked whose key is not known, the value. Any key
+ *                    that was issued before this row was written, and is not bound, may be that one
  *
  * A connection holds a request back while this module asks the core, as a service would:
  *
@@ -17,13 +19,16 @@
  *             the last answer is ACCESS_LEASE_MS old
  *     DEVICE  the same for a delegated request, which has no key: was its device unlinked?
  *     PINNED  the same for a pinned key, in place of CHECK once that has found the pin
- *     SUSPENSION  if DEVICE or PINNED finds no quorum: what do the remaining replicas say?
+ *     SEEK    if CHECK finds a fence that is newer than the key: is the key bound to any device?
  *     BIND    before a session of a device that the key is not bound to yet
  *     LIST    before an unlink: the devices that are linked,
  *     SCAN    the next key to be barred,
  *     BAR     and its row. The unlink follows the bars, so a call that failed can be repeated
+ *     SPARE   if SCAN has found no key of the device: binds the caller's key, to device zero,
+ *     FENCE   and writes the fence
  *
- * The first three also find a suspension. That is not cached, so lifting it holds at once.
+ * The first three also find a suspension. That is not cached, so lifting it holds at once. A check
+ * needs a quorum of the user's replicas. Without one, the request fails with the check's error.
  *
  * An unlink spares the caller's own key, and a key that is the only one of another linked device:
  * several devices may share one identity.
@@ -45,6 +50,7 @@ struct access {
     uint64_t checked_until_ms;
     uint64_t bound_until_ms; /* no attempt to bind the key to `bound` before */
     struct id bound;
+    bool passes_fences; /* SEEK has found a binding, and those are permanent */
     struct id pinned;   /* the only device that the key may be; zero: any */
     struct id unlinked; /* the device with which the key was barred; zero: it is not barred */
     struct device_lease *leases; /* of delegated requests; NULL before the first */
@@ -54,11 +60,13 @@ enum access_step {
     ACCESS_CHECK,
     ACCESS_DEVICE,
     ACCESS_PINNED,
-    ACCESS_SUSPENSION,
+    ACCESS_SEEK,
     ACCESS_BIND,
     ACCESS_LIST,
     ACCESS_SCAN,
     ACCESS_BAR,
+    ACCESS_SPARE,
+    ACCESS_FENCE,
     ACCESS_DONE
 };
 
@@ -67,12 +75,15 @@ struct access_task {
     enum access_step step;
     enum access_step after_check;
     enum consistency level;
-    bool is_weak; /* CHECK or SUSPENSION found no quorum, and asks any one replica */
     struct delegation delegation;
     bool is_own_session; /* the request is a SYNC of the delegation's device */
     struct id user;
     struct id device;
     struct id pinned;
+    struct id fenced;    /* the device of the fence that SEEK is for */
+    bool needs_fence;    /* the device exists, and SCAN has yet to find how it connects */
+    uint64_t issued_ms;  /* of `own`, if that is a user's key */
+    bool is_of_user_key; /* not a service's */
     uint8_t own[NOISE_KEY_BYTES];
     uint8_t barred[NOISE_KEY_BYTES];        /* last, in the order of keys */
     uint8_t from[ACCESS_ROW_KEY_BYTES + 1]; /* where the page of SCAN begins */

@@ -12,9 +12,7 @@
 
 #include "base/wall_clock.h"
 #include "node/shell/os/log_stderr.h"
-#include "node/shell/net/access.h"
 #include "node/shell/node.h"
-#include "proto/device_keys.h"
 #include "node/shell/ring/ownership.h"
 #include "node/shell/report/report.h"
 #include "node/shell/storage/ring_history.h"
@@ -450,52 +448,6 @@ static void the_last_of_very_many_requests_is_found_and_its_place_used_very_ofte
     requests_clear(&requests);
 }
 
-/* The user's devices have no quorum, and the keys have none either. `one`: what a replica says. */
-static enum columba_error check_without_quorum(struct access *access,
-                                               const struct access_caller *caller,
-                                               const struct message *one)
-{
-    const struct message request = {.type = MESSAGE_PRESENCE_READ};
-    const struct message unavailable = {MESSAGE_STATUS, .status.error = ERR_UNAVAILABLE};
-    struct access_task task;
-    enum columba_error error = COLUMBA_OK;
-    assert_true(access_task_init(access, caller, &request, &task));
-    task.level = CONSISTENCY_QUORUM;
-    for (unsigned i = 0; error == COLUMBA_OK && task.step != ACCESS_DONE; i++) {
-        assert_true(i < 3);
-        const struct message question = access_question(&task);
-        const bool asks_one =
-            question.type == MESSAGE_WIDE_READ && question.wide_read.consistency == CONSISTENCY_ONE;
-        error = access_answered(access, &task, asks_one ? one : &unavailable, caller->now_ms);
-    }
-    access_task_clear(&task);
-    return error;
-}
-
-static void a_suspension_holds_while_one_replica_has_it(void **state)
-{
-    (void)state;
-    const struct id eve = id_of_name(ID_USER, slice_of_text("eve"));
-    const struct message_wide_row row = {.key = device_keys_suspension()};
-    const struct message suspended = {MESSAGE_WIDE_PAGE,
-                                      .wide_page = {.rows = &row, .row_count = 1}};
-    const struct message admitting[] = {{.type = MESSAGE_WIDE_PAGE},
-                                        {MESSAGE_STATUS, .status.error = ERR_UNAVAILABLE}};
-    const struct certificate own = {.kind = CERTIFICATE_USER, .subject = eve};
-    const struct delegation none = {.user = {{0}}};
-    const struct delegation for_eve = {.user = eve};
-    /* A backend that acts for her, and a key of hers that a gateway has pinned to a device. */
-    const struct access_caller callers[] = {{.delegation = &for_eve},
-                                            {.certificate = &own, .delegation = &none}};
-    for (size_t i = 0; i < 4; i++) {
-        const struct access_caller *caller = &callers[i % 2];
-        struct access access = {.pinned = caller->certificate != NULL ? eve : none.user};
-        assert_int_equal(check_without_quorum(&access, caller, &suspended), ERR_SUSPENDED);
-        assert_int_equal(check_without_quorum(&access, caller, &admitting[i / 2]), COLUMBA_OK);
-        access_clear(&access);
-    }
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -503,7 +455,6 @@ int main(void)
         cmocka_unit_test(a_long_poll_is_not_abandoned_while_it_may_wait),
         cmocka_unit_test(every_place_of_a_request_comes_back_and_is_as_new),
         cmocka_unit_test(a_task_is_told_with_its_pace_since_it_last_began),
-        cmocka_unit_test(a_suspension_holds_while_one_replica_has_it),
         cmocka_unit_test(no_other_text_names_a_task),
         cmocka_unit_test(a_record_of_the_ring_is_taken_as_it_was_written_or_not_at_all),
         cmocka_unit_test(the_history_has_whole_sentences_or_says_that_it_could_not_be_written),

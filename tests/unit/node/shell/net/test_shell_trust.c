@@ -502,7 +502,10 @@ static void an_unlinked_device_is_shut_out_on_every_node(void **state)
 
     shell_node_stop(&cluster.nodes[1]);
     shell_node_stop(&cluster.nodes[2]);
-    assert_int_equal(eve_asks(LAPTOP, 0, session_of_eve("other")), ERR_UNTRUSTED); /* no quorum */
+    for (unsigned key = PHONE; key <= LAPTOP; key++) {
+        const enum columba_error error = eve_asks((uint8_t)key, 0, presence);
+        assert_true(error == ERR_STARTING || error == ERR_UNAVAILABLE); /* they may be restarting */
+    }
 }
 
 static void a_shared_key_lasts_until_another_unlinks_its_last_device(void **state)

@@ -1,4 +1,5 @@
 /* What those who were let in may ask, and what is written down of it. */
+#include "node/shell/net/access.h"
 #include "node/shell/os/tree.h"
 #include "proto/act.h"
 #include "proto/content.h"
@@ -162,6 +163,108 @@ static void every_request_as_everybody(void **state)
         }
     }
     assert_int_equal(shell_counter(cluster.nodes[0].port, "requests_forbidden"), refused);
+}
+
+/* Twice, because a check that has failed must not begin a lease. */
+static void failed_check_rejects(const struct access_caller *caller, struct id pinned,
+                                 const struct message *request, enum columba_error error)
+{
+    const struct message failure = {MESSAGE_STATUS, .status.error = error};
+    struct access access = {.pinned = pinned};
+    for (unsigned i = 0; i < 2; i++) {
+        struct access_task task;
+        assert_true(access_task_init(&access, caller, request, &task));
+        task.level = CONSISTENCY_QUORUM;
+        const struct message question = access_question(&task);
+        assert_true(question.type == MESSAGE_DEVICES_READ ||
+                    question.wide_read.consistency == CONSISTENCY_QUORUM);
+        assert_int_equal(access_answered(&access, &task, &failure, caller->now_ms), error);
+        access_task_clear(&task);
+    }
+    access_clear(&access);
+}
+
+static void no_request_of_a_user_passes_a_check_that_has_failed(void **state)
+{
+    (void)state;
+    static const enum columba_error errors[] = {ERR_UNAVAILABLE, ERR_TIMEOUT, ERR_STARTING};
+    const struct id alice = id_of_name(ID_USER, slice_of_text("alice"));
+    const struct id phone = id_of_name(ID_DEVICE, slice_of_text("phone"));
+    const struct id none = {{0}};
+    const struct certificate key = {.kind = CERTIFICATE_USER, .subject = alice};
+    const struct delegation as[] = {{.user = none}, {.user = alice}, {alice, phone}};
+    const struct access_caller own = {.certificate = &key, .delegation = &as[0]};
+    const struct access_caller backend = {.delegation = &as[1]};
+    const struct access_caller gateway = {.delegation = &as[2]};
+    uint8_t buffer[512];
+    for (unsigned i = 0; kinds_all(i) != NULL; i++) {
+        const struct message request = request_of_alice(kinds_all(i)->type, buffer);
+        for (size_t k = 0; k < sizeof errors / sizeof *errors && request_may(&request, &alice);
+             k++) {
+            failed_check_rejects(&own, none, &request, errors[k]);
+            failed_check_rejects(&own, phone, &request, errors[k]); /* a gateway has certified it */
+            failed_check_rejects(&backend, none, &request, errors[k]);
+            failed_check_rejects(&gateway, none, &request, errors[k]);
+        }
+    }
+}
+
+/* On a new connection. */
+static enum columba_error error_for(const struct identity *identity, struct message request)
+{
+    struct shell_client client;
+    assert_true(connect_as(&client, identity));
+    assert_int_equal(greet(&client, ROLE_CLIENT, 0).type, MESSAGE_WELCOME);
+    const struct message answer = shell_client_ask(&client, &request);
+    const enum columba_error error =
+        answer.type == MESSAGE_STATUS ? answer.status.error : COLUMBA_OK;
+    shell_client_close(&client);
+    return error;
+}
+
+static struct message alices(enum message_type type, const char *device_name)
+{
+    const struct id alice = id_of_name(ID_USER, slice_of_text("alice"));
+    const struct id device = id_of_name(ID_DEVICE, slice_of_text(device_name));
+    if (type == MESSAGE_SYNC) {
+        return (struct message){type, .sync = {alice, device, .session = 1, .has_waited = true}};
+    }
+    return (struct message){type, .device_unlink = {alice, device}};
+}
+
+static void unlinking_a_device_without_a_known_key_bars_the_unbound_keys(void **state)
+{
+    (void)state;
+    const struct message read = {MESSAGE_INBOX_READ,
+                                 .inbox_read.user = id_of_name(ID_USER, slice_of_text("alice"))};
+    const struct identity app = trust_somebody(&signer, CERTIFICATE_SERVICE, "app", 0);
+    const struct identity laptop = trust_keyed(&signer, CERTIFICATE_USER, "alice", 0, 1);
+    const struct identity tablet = trust_keyed(&signer, CERTIFICATE_USER, "alice", 0, 2);
+    const struct identity phone = trust_keyed(&signer, CERTIFICATE_USER, "alice", 0, 3);
+    const struct identity caller = trust_keyed(&signer, CERTIFICATE_USER, "alice", 0, 4);
+    shell_cluster_stop(&cluster);
+    shell_cluster_start(&cluster, 1, "");
+    assert_int_equal(error_for(&laptop, alices(MESSAGE_SYNC, "laptop")), COLUMBA_OK);
+    assert_int_equal(error_for(&tablet, alices(MESSAGE_SYNC, "tablet")), COLUMBA_OK);
+    assert_int_equal(error_for(&app, alices(MESSAGE_SYNC, "phone")), COLUMBA_OK);
+
+    assert_int_equal(error_for(&app, alices(MESSAGE_DEVICE_UNLINK, "typo")), ERR_NOT_FOUND);
+    assert_int_equal(error_for(&app, alices(MESSAGE_DEVICE_UNLINK, "tablet")), COLUMBA_OK);
+    assert_int_equal(error_for(&tablet, read), ERR_UNTRUSTED);
+    assert_int_equal(error_for(&phone, read), COLUMBA_OK);
+
+    assert_int_equal(error_for(&caller, alices(MESSAGE_DEVICE_UNLINK, "phone")), COLUMBA_OK);
+    assert_int_equal(error_for(&phone, read), ERR_UNTRUSTED);
+    assert_int_equal(error_for(&phone, alices(MESSAGE_SYNC, "disguise")), ERR_UNTRUSTED);
+    assert_int_equal(error_for(&laptop, read), COLUMBA_OK);
+    assert_int_equal(error_for(&caller, read), COLUMBA_OK);
+
+    const uint8_t seed[CERTIFY_SEED_BYTES] = {5};
+    const struct certify_wish wish = {
+        .kind = CERTIFICATE_USER, .name = slice_of_text("alice"), .issued_ms = wall_clock_ms() + 1};
+    struct identity later;
+    assert_true(certify(&signer, &wish, seed, &later));
+    assert_int_equal(error_for(&later, read), COLUMBA_OK);
 }
 
 /* It speaks for nobody, and takes what lies ready for it, which nobody else gets. */
@@ -458,7 +561,9 @@ int test_shell_trust_rights(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_request_as_everybody),
         cmocka_unit_test(the_page_says_who_may_ask_what),
+        cmocka_unit_test(no_request_of_a_user_passes_a_check_that_has_failed),
         /* Other clusters from here on. */
+        cmocka_unit_test(unlinking_a_device_without_a_known_key_bars_the_unbound_keys),
         cmocka_unit_test(a_user_reads_only_where_it_is_a_member),
         cmocka_unit_test(a_token_is_good_for_one_thing),
         cmocka_unit_test(who_did_what_is_written_down),
