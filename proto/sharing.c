@@ -13,6 +13,11 @@
 #define ROSTER "mls roster "
 #define WELCOMES "mls welcomes"
 #define HIDINGS "mls hidings"
+#define EPOCHS "mls epoch "
+#define COMMITS "mls changes"
+#define PARTS "mls parts"
+/* The first byte of a row's key in PARTS (client/secure/groups/parts.c). */
+#define PART_OF_COMMIT 1U
 
 /* The first that the name begins with counts. */
 struct rule {
@@ -138,6 +143,23 @@ bool sharing_may_write(const struct id *id, const struct id *user)
            (sharing_of(id) == SHARED_BY_OWNER && memcmp(id->bytes, user->bytes, OWNER_BYTES) == 0);
 }
 
+bool sharing_row_is_public(struct slice key, struct slice column, bool is_id_known)
+{
+    static const struct {
+        const char *name;
+        bool needs_id;
+    } columns[] = {
+        {"device", false}, {"package", false}, {"nonce", true},     {"data", true},
+        {"closing", true}, {"key", true},      {"signature", true},
+    };
+    for (size_t i = 0; i < sizeof columns / sizeof *columns; i++) {
+        if (slice_equal(column, slice_of_text(columns[i].name))) {
+            return is_id_known || !columns[i].needs_id;
+        }
+    }
+    return key.size == sizeof(uint64_t); /* a batch of key packages, whose columns are numbers */
+}
+
 /* ---- what belongs to a group ---- */
 
 bool sharing_needs_name(const struct id *id)
@@ -251,4 +273,52 @@ enum sharing_readers sharing_readers_of(const struct sharing_place *place, const
         break;
     }
     return READERS_NOT_THIS_USER;
+}
+
+/* A commit is readable if the epoch that it ends began in the member's time. */
+static uint64_t epoch_before(uint64_t epoch)
+{
+    return epoch == 0 || epoch == SHARING_EPOCH_ANY ? epoch : epoch - 1;
+}
+
+/* The name's last word. No device reads a register whose number is malformed or overflows. */
+static uint64_t epoch_of_register(struct slice name)
+{
+    uint64_t epoch = 0;
+    for (size_t at = strlen(EPOCHS) + ID_TEXT_BYTES; at < name.size; at++) {
+        epoch = epoch * 10 + (uint64_t)(name.data[at] - '0');
+    }
+    return epoch;
+}
+
+bool sharing_epoch_of(const struct sharing_place *place, uint64_t *out_epoch)
+{
+    struct reader key = reader_of(place->row);
+    if (place->kind == ID_REGISTER) {
+        if (!begins_with(place->name, slice_of_text(EPOCHS))) {
+            return false;
+        }
+        *out_epoch = epoch_before(epoch_of_register(place->name));
+        return true;
+    }
+    const bool is_part = is_of_table(place, PARTS);
+    if (!is_part && !is_of_table(place, COMMITS)) {
+        return false;
+    }
+    const bool is_commit = is_part && reader_u8(&key) == PART_OF_COMMIT;
+    const uint64_t epoch = reader_u64(&key);
+    *out_epoch = key.failed ? SHARING_EPOCH_ANY : is_commit ? epoch_before(epoch) : epoch;
+    return true;
+}
+
+struct id sharing_commits_id(const struct id *conversation)
+{
+    uint8_t name[sizeof COMMITS + ID_BYTES];
+    struct id plain = *conversation;
+    id_keyspace_set(&plain, 0);
+    memcpy(name, COMMITS, sizeof COMMITS);
+    memcpy(name + sizeof COMMITS, plain.bytes, ID_BYTES);
+    struct id id = sharing_id(ID_WIDE, slice_of(name, sizeof name));
+    id_keyspace_set(&id, id_keyspace(conversation));
+    return id;
 }

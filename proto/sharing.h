@@ -5,8 +5,9 @@
  *   SHARED_WITH_NOBODY    services have them
  *   SHARED_WITH_ALL       who reads or writes shows the name, which says who may
  *                         (sharing_readers_of, sharing_writers_of)
- *   SHARED_BY_OWNER       every user reads them; whose they are, writes them: the first 12 bytes
- * are those of the user's id, two of them the keyspace's
+ *   SHARED_BY_OWNER       whose they are, writes them: the first 12 bytes are those of the user's
+ *                         id, two of them the keyspace's. Others read what is public
+ *                         (sharing_row_is_public)
  *
  * Which they are follows from the name: the library's own tables and registers for encrypted
  * conversations ("mls …") are shared, an application's are not.
@@ -35,6 +36,16 @@ struct id sharing_row_id(const struct id *partition, struct slice key);
 /* As far as the id tells. */
 bool sharing_may_read(const struct id *id);
 bool sharing_may_write(const struct id *id, const struct id *user);
+/*
+ * Whether other users may read a row that is SHARED_BY_OWNER. The id does not name the table, so
+ * the row's key and one of its columns decide:
+ *
+ *   "mls devices", "mls packages"   any user, who needs them to add the owner to a group
+ *   "mls files", "mls deletions"    whoever knows the file's or the message's id (`is_id_known`:
+ *                                   all keys that the read covers begin with it)
+ *   all others, such as archives    nobody
+ */
+bool sharing_row_is_public(struct slice key, struct slice column, bool is_id_known);
 
 /*
  * Which users write what is SHARED_WITH_ALL:
@@ -69,5 +80,18 @@ enum sharing_readers { READERS_NOT_THIS_USER, READERS_THIS_USER, READERS_MEMBERS
 
 enum sharing_readers sharing_readers_of(const struct sharing_place *place, const struct id *user,
                                         struct id *out_conversation);
+
+/*
+ * Commits, welcomes and group infos list a group's devices, so a former member reads only those of
+ * their own time, and the next commit, which removes their devices. Each belongs to an epoch, and
+ * is hidden if the commit that ends `*out_epoch` was offered after the member left.
+ *
+ * SHARING_EPOCH_ANY: the read covers several epochs, and no former member needs it. False: the
+ * place lists no devices. `place->row` is what all keys of the read begin with.
+ */
+#define SHARING_EPOCH_ANY UINT64_MAX
+bool sharing_epoch_of(const struct sharing_place *place, uint64_t *out_epoch);
+/* Where the offered commits of a group are: [epoch u64][hash], with the column "by". */
+struct id sharing_commits_id(const struct id *conversation);
 
 #endif

@@ -7,6 +7,7 @@
 #include "node/core/machine/answer.h"
 #include "node/core/state.h"
 #include "node/core/trace_steps.h"
+#include "proto/request.h"
 
 void request_reject(struct core *core, const struct event *event, enum columba_error error,
                     const char *text)
@@ -24,6 +25,57 @@ static bool consistency_is_valid(uint32_t consistency)
     enum consistency level;
     return consistency == 0 ||
            (consistency_from_number(consistency, &level) && level != CONSISTENCY_SERIAL);
+}
+
+/* Orders levels by the replicas that they need. Of two that need as many, the one that says more
+ * about which replicas those are is higher. */
+static unsigned level_rank(const struct topology *topology, uint8_t datacenter,
+                           enum consistency level)
+{
+    const unsigned quorum = consistency_quorum_of(topology->factor_total);
+    const struct {
+        enum consistency level;
+        unsigned replicas;
+    } levels[] = {
+        {CONSISTENCY_ONE, 1},
+        {CONSISTENCY_LOCAL_ONE, 1},
+        {CONSISTENCY_TWO, 2},
+        {CONSISTENCY_THREE, 3},
+        {CONSISTENCY_LOCAL_QUORUM, consistency_quorum_of(topology->datacenters[datacenter].factor)},
+        {CONSISTENCY_QUORUM, quorum},
+        {CONSISTENCY_EACH_QUORUM, quorum},
+        {CONSISTENCY_ALL, REPLICAS_MAX},
+    };
+    const unsigned count = sizeof levels / sizeof *levels;
+    unsigned at = 0;
+    while (levels[at].level != level) {
+        at++;
+        COLUMBA_ASSERT(at < count);
+    }
+    return levels[at].replicas * count + at;
+}
+
+/* A user may raise the keyspace's level, but not lower it: a stale replica takes a removed user for
+ * a member. A write's level also serves the reads that admit it (level_for_loading), so it is no
+ * lower than the keyspace's reads either. 0: the keyspace's levels. */
+static uint32_t level_of_user(const struct core *core, const struct event *event, uint32_t named)
+{
+    if (named == 0) {
+        return 0;
+    }
+    const struct id *user = &event->request.user;
+    const struct topology *topology = topology_of_keyspace(
+        core->cluster.topology, cluster_keyspace(&core->cluster, user)->number);
+    const uint8_t datacenter = cluster_datacenter(&core->cluster);
+    const struct request_kind *kind = request_kind_of(event->request.message->type);
+    const enum consistency reads = level_reads(core, user);
+    const enum consistency least =
+        kind->class == REQUEST_CLASS_READ ? reads : level_writes(core, user);
+    const unsigned rank = level_rank(topology, datacenter, (enum consistency)named);
+    if (rank < level_rank(topology, datacenter, least)) {
+        return 0;
+    }
+    return rank < level_rank(topology, datacenter, reads) ? reads : named;
 }
 
 struct op *request_begin(struct core *core, const struct event *event, uint32_t consistency,
@@ -46,7 +98,8 @@ struct op *request_begin(struct core *core, const struct event *event, uint32_t 
     }
     op->connection = event->request.connection;
     op->request_id = event->request.request_id;
-    op->consistency = (uint8_t)consistency;
+    const bool is_users = !id_is_zero(&event->request.user);
+    op->consistency = (uint8_t)(is_users ? level_of_user(core, event, consistency) : consistency);
     if (event->request.is_traced) {
         op_trace_begin(op);
     }
@@ -58,12 +111,6 @@ struct op *request_begin(struct core *core, const struct event *event, uint32_t 
         }
     }
     return op;
-}
-
-struct op *request_act_begin(struct core *core, const struct event *event, uint32_t consistency)
-{
-    bool is_overruled = !id_is_zero(&event->request.user) && level_is_weak(consistency);
-    return request_begin(core, event, is_overruled ? 0 : consistency, 0);
 }
 
 bool request_within_quota(struct core *core, const struct event *event, const struct id *user,

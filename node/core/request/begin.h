@@ -7,12 +7,10 @@
 #include "node/core/machine/op.h"
 
 /* With `state_size` zeroed bytes for the request's own state, in op->request. NULL: refused already
- * (OVERLOADED, NO_MEMORY, or a consistency level that is none). */
+ * (OVERLOADED, NO_MEMORY, or a consistency level that is none). A user's request runs at the
+ * keyspace's level if it names a lower one. */
 struct op *request_begin(struct core *core, const struct event *event, uint32_t consistency,
                          size_t state_size);
-/* The same for an act. A user cannot choose a weak level for it, and gets the keyspace's: a replica
- * that is behind takes who was removed for a member, and a conversation's name for free. */
-struct op *request_act_begin(struct core *core, const struct event *event, uint32_t consistency);
 /* Who reads: who is named, else whom the client speaks for. Zero: an administrator. */
 struct id request_reader(const struct event *event, const struct id *named);
 /* Before there is an operation. `text` may be NULL. */

@@ -1,6 +1,6 @@
 /*
  * CONVERSATION_GET: what a conversation is. A client that speaks for one user is told so only of
- * those that the user is in, or was; and no title that was set since it left.
+ * those that the user is in, or was; and nothing that may have changed since it left.
  */
 #include "base/assert.h"
 #include "node/core/coordinator/members/admission.h"
@@ -106,6 +106,21 @@ static void addition_ask(struct core *core, struct op *op)
     row_ask(core, op, TABLE_CHANGE, &act, addition_read);
 }
 
+/* Earlier values are not kept. The rules of a conversation apply only to its members, so a former
+ * one gets the defaults. Its devices need the encryption setting to judge what they read. */
+static void later_changes_hide(struct members_load *load, uint64_t left)
+{
+    load->title.size = load->title_version < left ? load->title.size : 0;
+    load->avatar.size = load->avatar_version < left ? load->avatar.size : 0;
+    load->fields.size = load->fields_version < left ? load->fields.size : 0;
+    load->version = load->version < left ? load->version : left;
+    load->is_channel = load->is_channel && load->channel_since < left;
+    load->history = HISTORY_FROM_START;
+    load->may_send = ALL_MEMBERS_MAY;
+    load->may_add = ALL_MEMBERS_MAY;
+    load->retention_s = 0;
+}
+
 static void times_loaded(struct core *core, struct op *op)
 {
     const struct asked *asked = op->request;
@@ -119,12 +134,8 @@ static void times_loaded(struct core *core, struct op *op)
         op_refuse(core, op, ERR_NO_MEMORY, NULL);
         return;
     }
-    if (reading_span(times.windows, &from, &until) && op->load->title_version >= until) {
-        op->load->title = slice_of(NULL, 0); /* the one that it knew is not kept */
-    }
-    if (reading_span(times.windows, &from, &until)) {
-        op->load->avatar.size = op->load->avatar_version < until ? op->load->avatar.size : 0;
-        op->load->fields.size = op->load->fields_version < until ? op->load->fields.size : 0;
+    if (reading_span(times.windows, &from, &until) && until != UINT64_MAX) {
+        later_changes_hide(op->load, until);
     }
     (id_is_zero(&asked->member) ? conversation_reply : addition_ask)(core, op);
 }
@@ -145,9 +156,13 @@ static void member_ask(struct core *core, struct op *op)
     }
 }
 
-static bool has_details(const struct members_load *load)
+/* By cached members that are as new as what was read. Nobody leaves a direct conversation. */
+static bool is_surely_member(struct core *core, const struct members_load *load,
+                             const struct id *user)
 {
-    return load->title.size > 0 || load->avatar.size > 0 || load->fields.size > 0;
+    const struct members *members = members_cache_get(&core->members, &load->conversation);
+    return pair_is_named(load->name) ||
+           (members != NULL && members->version >= load->version && members_include(members, user));
 }
 
 /* The user's times are read after the title: an act that came before that one is found. */
@@ -158,8 +173,7 @@ static void conversation_loaded(struct core *core, struct op *op)
         op_finish(core, op);
     } else if (!op->load->found || op->load->is_erased) {
         op_refuse(core, op, ERR_UNKNOWN_CONVERSATION, NULL);
-    } else if (has_details(op->load) && !id_is_zero(&asked->user) &&
-               !pair_is_named(op->load->name)) { /* nobody leaves a direct one */
+    } else if (!id_is_zero(&asked->user) && !is_surely_member(core, op->load, &asked->user)) {
         reader_times_load(core, op, &asked->conversation, &asked->user, times_loaded);
     } else if (!id_is_zero(&asked->member)) {
         member_ask(core, op);

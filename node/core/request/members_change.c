@@ -69,7 +69,7 @@ void request_members_change(struct core *core, const struct event *event)
         request_reject(core, event, ERR_INVALID, problem);
         return;
     }
-    struct op *op = request_act_begin(core, event, request->consistency);
+    struct op *op = request_begin(core, event, request->consistency, 0);
     if (op == NULL) {
         return;
     }

@@ -6,8 +6,10 @@
 #include "node/core/coordinator/rows/registers.h"
 #include "node/core/machine/answer.h"
 #include "node/core/request/begin.h"
+#include "node/core/request/epoch_screen.h"
 #include "node/core/request/shared.h"
 #include "node/core/request/table.h"
+#include "node/core/state.h"
 #include "ring/document.h"
 
 static bool is_document(const struct id *id)
@@ -38,6 +40,46 @@ static void wish_admitted(struct core *core, struct op *op)
     register_ask(core, op, &wish->change.id);
 }
 
+/* A user's read of the commit that ends an epoch. */
+struct commit_read {
+    struct register_wish wish; /* first, for register_ask */
+    uint64_t epoch;
+};
+
+static void commit_reply(struct core *core, struct op *op)
+{
+    const struct register_wish *wish = op->request;
+    struct message *message = effects_message(&core->effects, MESSAGE_REGISTER_STATE);
+    if (message != NULL) {
+        message->register_state = wish->told;
+    }
+    op_reply(core, op, message);
+    op_end(core, op);
+}
+
+static void commit_hide(struct core *core, struct op *op)
+{
+    struct register_wish *wish = op->request;
+    wish->told = (struct message_register_state){.revision = 0};
+    commit_reply(core, op);
+}
+
+/* Each encrypted send reads the newest epoch's register. That is unset, and costs no more reads. */
+static void commit_was_read(struct core *core, struct op *op)
+{
+    struct commit_read *read = op->request;
+    struct message_register_state *state = &read->wish.told;
+    if (op->status.error != COLUMBA_OK) {
+        op_finish(core, op);
+    } else if (state->revision == 0) {
+        commit_reply(core, op);
+    } else if (!op_keep(op, state->value, &state->value)) {
+        op_refuse(core, op, ERR_NO_MEMORY, NULL);
+    } else {
+        epoch_screen_begin(core, op, read->epoch, commit_reply, commit_hide);
+    }
+}
+
 void request_register_read(struct core *core, const struct event *event)
 {
     const struct message_register_read *request = &event->request.message->register_read;
@@ -46,15 +88,19 @@ void request_register_read(struct core *core, const struct event *event)
                        "this compare-and-set value is reserved for the nodes");
         return;
     }
-    struct op *op = request_begin(core, event, 0, sizeof(struct register_wish));
+    struct op *op = request_begin(core, event, 0, sizeof(struct commit_read));
     if (op == NULL) {
         return;
     }
-    struct register_wish *wish = op->request;
+    struct commit_read *read = op->request;
+    struct register_wish *wish = &read->wish;
     wish->is_read = true;
     wish->change = (struct message_register_change){.id = request->id};
     const struct sharing_place place = {
         .kind = ID_REGISTER, .id = request->id, .name = request->name};
+    if (!id_is_zero(&event->request.user) && sharing_epoch_of(&place, &read->epoch)) {
+        wish->done = commit_was_read;
+    }
     shared_read_admit(core, op, event, &place, wish_admitted);
 }
 

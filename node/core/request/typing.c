@@ -1,11 +1,16 @@
 /*
  * TYPING: a member is writing. Answered when it is known to be a member; the signal to the others
  * is on its way then, and may be lost.
+ *
+ * No replica sees the signal, so none can reject one that was admitted by outdated members. The
+ * conversation's version is therefore read first, at the keyspace's level.
  */
 #include "base/assert.h"
 #include "base/name.h"
+#include "node/core/coordinator/levels.h"
 #include "node/core/coordinator/members/admission.h"
 #include "node/core/coordinator/members/fanout.h"
+#include "node/core/coordinator/members/members.h"
 #include "node/core/machine/answer.h"
 #include "node/core/request/begin.h"
 #include "node/core/request/table.h"
@@ -35,6 +40,37 @@ static void typing_admitted(struct core *core, struct op *op)
     fanout_begin(core, op, &order, NULL);
 }
 
+static void members_known(struct core *core, struct op *op)
+{
+    const struct typing *typing = op->request;
+    if (op->status.error != COLUMBA_OK) {
+        op_finish(core, op);
+        return;
+    }
+    admission_begin(core, op, &typing->conversation, &typing->user, ADMIT_SPEAKING,
+                    typing_admitted);
+}
+
+static void members_reload(struct core *core, struct op *op)
+{
+    const struct typing *typing = op->request;
+    members_cache_drop(&core->members, &typing->conversation);
+    members_load(core, op, &typing->conversation, level_reads(core, &typing->conversation),
+                 members_known);
+}
+
+static void version_read(struct core *core, struct op *op)
+{
+    const struct typing *typing = op->request;
+    const struct members *cached = members_cache_get(&core->members, &typing->conversation);
+    if (op->status.error != COLUMBA_OK ||
+        (cached != NULL && cached->version >= op->load->version && !op->load->is_erased)) {
+        members_known(core, op);
+    } else {
+        members_reload(core, op);
+    }
+}
+
 void request_typing(struct core *core, const struct event *event)
 {
     const struct message_typing *request = &event->request.message->typing;
@@ -55,6 +91,10 @@ void request_typing(struct core *core, const struct event *event)
         op_refuse(core, op, ERR_NO_MEMORY, NULL);
         return;
     }
-    admission_begin(core, op, &typing->conversation, &typing->user, ADMIT_SPEAKING,
-                    typing_admitted);
+    if (members_cache_get(&core->members, &typing->conversation) == NULL) {
+        members_reload(core, op);
+    } else {
+        members_load_none(core, op, &typing->conversation, level_reads(core, &typing->conversation),
+                          version_read);
+    }
 }

@@ -4,6 +4,8 @@
  * A row of which nothing is to be seen (it was removed, its time is over, it has none of the
  * columns that are wanted) is read and left out. Where that leaves nothing, the next rows are
  * looked at; after LOOKS_MAX the page is answered empty, with the place to go on from.
+ *
+ * In another user's partition, a user sees only the rows that sharing_row_is_public allows.
  */
 #include "base/assert.h"
 #include "node/core/coordinator/levels.h"
@@ -12,6 +14,7 @@
 #include "node/core/machine/answer.h"
 #include "node/core/machine/clock.h"
 #include "node/core/request/begin.h"
+#include "node/core/request/epoch_screen.h"
 #include "node/core/request/page.h"
 #include "node/core/request/shared.h"
 #include "node/core/request/table.h"
@@ -28,6 +31,10 @@ struct wide_reading {
     uint8_t place[KEY_CLUSTERING_MAX_BYTES]; /* … or here: where the next look begins or ends */
     uint32_t limit;
     uint32_t looks;
+    bool has_epoch; /* sharing_epoch_of */
+    uint64_t epoch;
+    bool is_foreign; /* the partition is another user's */
+    bool has_prefix; /* all keys of the range begin with the same id */
 };
 
 static void wide_look(struct core *core, struct op *op);
@@ -43,6 +50,17 @@ static void reading_go_on(struct wide_reading *reading, struct slice last)
     } else {
         reading->asked.from = slice_of(reading->place, last.size + 1);
     }
+}
+
+static bool row_is_shown(const struct wide_reading *reading, struct slice key, struct slice columns)
+{
+    struct reader reader = reader_of(columns);
+    struct wide_column first;
+    if (!reading->is_foreign) {
+        return columns.size > 0;
+    }
+    return wide_column_next(&reader, &first) &&
+           sharing_row_is_public(key, first.name, reading->has_prefix);
 }
 
 /* False: no memory. */
@@ -65,9 +83,10 @@ static bool page_fill(struct core *core, const struct op *op, struct message_wid
         COLUMBA_ASSERT(out_page->row_count < read->row_count);
         uint8_t *begin = columns.at;
         wide_row_show(packed.row, clock_message_ms(core), reading->asked.names, &columns);
-        if (columns.at > begin) {
-            rows[out_page->row_count++] = (struct message_wide_row){
-                .key = packed.clustering, .columns = slice_of(begin, (size_t)(columns.at - begin))};
+        const struct slice shown = slice_of(begin, (size_t)(columns.at - begin));
+        if (row_is_shown(reading, packed.clustering, shown)) {
+            rows[out_page->row_count++] =
+                (struct message_wide_row){.key = packed.clustering, .columns = shown};
         }
         out_page->next = packed.clustering;
     }
@@ -96,6 +115,10 @@ static void wide_read_done(struct core *core, struct op *op)
         wide_look(core, op);
         return;
     }
+    if (reading->is_foreign && page.more) { /* `next` must not be the key of a hidden row */
+        page.more = page.row_count > 0;
+        page.next = page.more ? page.rows[page.row_count - 1].key : slice_of(NULL, 0);
+    }
     struct message *message = effects_message(&core->effects, MESSAGE_WIDE_PAGE);
     if (message == NULL) {
         op_refuse(core, op, ERR_NO_MEMORY, NULL);
@@ -123,9 +146,26 @@ static void wide_look(struct core *core, struct op *op)
                wide_read_done);
 }
 
+static void nothing_reply(struct core *core, struct op *op)
+{
+    struct message *message = effects_message(&core->effects, MESSAGE_WIDE_PAGE);
+    if (message != NULL) {
+        message->wide_page = (struct message_wide_page){.row_count = 0};
+    }
+    op_reply(core, op, message);
+    op_end(core, op);
+}
+
 static void reader_admitted(struct core *core, struct op *op)
 {
-    (op->status.error == COLUMBA_OK ? wide_look : op_finish)(core, op);
+    const struct wide_reading *reading = op->request;
+    if (op->status.error != COLUMBA_OK) {
+        op_finish(core, op);
+    } else if (reading->has_epoch) {
+        epoch_screen_begin(core, op, reading->epoch, wide_look, nothing_reply);
+    } else {
+        wide_look(core, op);
+    }
 }
 
 static const char *reading_problem(const struct message_wide_read *request)
@@ -163,12 +203,15 @@ void request_wide_read(struct core *core, const struct event *event)
         op_refuse(core, op, ERR_NO_MEMORY, NULL);
         return;
     }
-    const bool has_prefix = request->from.size >= ID_BYTES && request->to.size >= ID_BYTES &&
-                            memcmp(request->from.data, request->to.data, ID_BYTES) == 0;
+    const struct id *user = &event->request.user;
+    reading->is_foreign = !id_is_zero(user) && !sharing_may_write(&request->partition, user);
+    reading->has_prefix = request->from.size >= ID_BYTES && request->to.size >= ID_BYTES &&
+                          memcmp(request->from.data, request->to.data, ID_BYTES) == 0;
     const struct sharing_place place = {
         .kind = ID_WIDE,
         .id = request->partition,
         .name = request->name,
-        .row = slice_of(request->from.data, has_prefix ? ID_BYTES : 0)};
+        .row = slice_of(request->from.data, reading->has_prefix ? ID_BYTES : 0)};
+    reading->has_epoch = !id_is_zero(user) && sharing_epoch_of(&place, &reading->epoch);
     shared_read_admit(core, op, event, &place, reader_admitted);
 }

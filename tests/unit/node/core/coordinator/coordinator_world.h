@@ -193,6 +193,7 @@ int test_coordinator_idle(void);
 int test_coordinator_node(void);
 int test_coordinator_purges(void);
 int test_coordinator_reads(void);
+int test_coordinator_rights(void);
 int test_coordinator_rows(void);
 int test_coordinator_sessions(void);
 int test_coordinator_following(void);

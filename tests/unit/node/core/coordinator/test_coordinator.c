@@ -577,5 +577,6 @@ int main(void)
            test_coordinator_owners() + test_coordinator_messages() + test_coordinator_replicas() +
            test_coordinator_races() + test_coordinator_refusals() + test_coordinator_places() +
            test_coordinator_edges() + test_coordinator_clocks() + test_coordinator_rings() +
-           test_coordinator_excess() + test_coordinator_inbox() + test_coordinator_idle();
+           test_coordinator_excess() + test_coordinator_inbox() + test_coordinator_idle() +
+           test_coordinator_rights();
 }

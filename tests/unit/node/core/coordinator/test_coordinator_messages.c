@@ -611,10 +611,10 @@ static void who_has_left_is_told_the_title_that_he_knew_or_that_it_cannot_be_sai
     club_begin();
     done(N1, setting("club", "", (struct message_conversation_set){.title = TEXT("Club")}));
     stage_user(world.stage, &ben);
+    done(N3, acting(ACT_REMOVE, "club", "ben", "ben"));
     reads_refuse(TABLE_MEMBER);
     assert_answered(ERR_IO, N3, REQUEST(CONVERSATION_GET, .conversation_get.conversation = CLUB));
     world.meddle = NULL;
-    done(N3, acting(ACT_REMOVE, "club", "ben", "ben"));
     assert_text(conversation_get("club", false)->title, "Club");
 }
 

@@ -178,7 +178,7 @@ static void a_title_is_shown_to_who_was_there_when_it_was_set(void **state)
     struct message *set = MESSAGE(
         CONVERSATION_SET,
         .conversation_set = {.conversation = club, .title = TEXT("old"), .sets_title = true});
-    /* Without one there is nothing to be kept from anybody, and nothing more is read. */
+    /* Nothing is kept from a member, so nothing more is read. */
     uint64_t reads[2];
     for (unsigned has_title = 0; has_title <= 1; has_title++) {
         solo.user = user_of("ben");
@@ -189,7 +189,7 @@ static void a_title_is_shown_to_who_was_there_when_it_was_set(void **state)
         solo.user = (struct id){{0}};
         assert_asked(set, COLUMBA_OK);
     }
-    assert_int_equal(reads[0] + 1, reads[1]);
+    assert_int_equal(reads[0], reads[1]);
     members_change(club, ACT_REMOVE, "ben");
     set->conversation_set.title = TEXT("new");
     assert_asked(set, COLUMBA_OK);
