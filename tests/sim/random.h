@@ -38,6 +38,7 @@ enum random_stream {
     STREAM_SETS = 75,
     STREAM_TABLES = 80,
     STREAM_OUTAGES = 81,
+    STREAM_OUTCAST = 87,
     STREAM_HOST = 1000,
     STREAM_ACTOR = 2000,
     STREAM_AGENT = 3000,

@@ -24,6 +24,7 @@
 #include "tests/sim/faults/outages.h"
 #include "tests/sim/faults/isolation.h"
 #include "tests/sim/faults/scrubs.h"
+#include "tests/sim/workload/outcast.h"
 #include "tests/sim/workload/pests.h"
 #include "tests/sim/workload/pushes.h"
 #include "tests/sim/workload/receipts.h"
@@ -195,7 +196,8 @@ static void world_create(struct world *world, const struct world_options *option
     const uint32_t uploaders = community + COMMUNITY_CALLERS * world_has(world, EXTRA_COMMUNITY);
     const uint32_t copies = uploaders + UPLOADERS * world_has(world, EXTRA_FILES);
     const uint32_t turncoat = copies + WORLD_KEYSPACES;
-    const uint32_t sets = turncoat + TURNCOAT_ENDPOINTS;
+    const uint32_t outcast = turncoat + TURNCOAT_ENDPOINTS;
+    const uint32_t sets = outcast + OUTCAST_CALLERS * world_has(world, EXTRA_OUTCAST);
     const uint32_t tables = sets + world_has(world, EXTRA_SETS);
     world->network = network_create(&world->schedule, &world->trace, options->seed,
                                     tables + world_has(world, EXTRA_TABLES));
@@ -239,6 +241,7 @@ static void world_create(struct world *world, const struct world_options *option
     world->uploaders = uploaders_create(world, uploaders);
     world->copies = copies_create(world, copies);
     world->turncoat = turncoat_create(world, turncoat);
+    world->outcast = outcast_create(world, outcast);
     world->sets = sets_create(world, sets);
     world->tables = tables_create(world, tables);
     world->follower = follower_create(world, all - 1);
@@ -257,6 +260,7 @@ static void world_destroy(struct world *world)
     free(world->turncoat);
     copies_destroy(world->copies);
     uploaders_destroy(world->uploaders);
+    outcast_destroy(world->outcast);
     community_destroy(world->community);
     late_sender_destroy(world->late);
     reactions_destroy(world->reactions);

@@ -88,6 +88,7 @@ struct rings;
     X(LATE, "late", false, "attempts at a late send race")                                         \
     X(REACTIONS, "reactions", false, "reactions outgrow their message's row")                      \
     X(COMMUNITY, "community", false, "profiles, threads, bans and suspension")                     \
+    X(OUTCAST, "outcast", true, "a user chooses levels, and goes on after a ban or the like")      \
     X(FILES, "files", false, "files are sent, forwarded and swept")                                \
     X(SCRUB, "scrub", false, "repair runs in every seed")                                          \
     X(STUTTER, "stutter", false, "a host runs for 100 ms of every 400, and clients hedge")         \
@@ -214,6 +215,7 @@ struct world {
     struct follower *follower; /* NULL: the change stream is off */
     struct reactions *reactions;
     struct community *community; /* NULL: none */
+    struct outcast *outcast;     /* the same */
     struct scrubs *scrubs;       /* NULL: repair is disabled */
     struct late_sender *late;    /* NULL: no send is moved */
     struct eraser *eraser;       /* NULL: nothing is erased */

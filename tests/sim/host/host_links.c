@@ -9,6 +9,7 @@
 #include "proto/keyspace.h"
 #include "tests/sim/faults/stutter.h"
 #include "tests/sim/faults/community.h"
+#include "tests/sim/workload/outcast.h"
 
 #define RECONNECT_MIN_US 50000u
 #define RECONNECT_MAX_US 500000u
@@ -314,6 +315,9 @@ static void step_request(struct host *host, struct host_link *link, const struct
     event.request.user = community_identity(host->world->community, link->endpoint);
     if (id_is_zero(&event.request.user)) {
         event.request.user = stutter_identity(host->world, link->endpoint, message);
+    }
+    if (id_is_zero(&event.request.user)) {
+        event.request.user = outcast_identity(host->world->outcast, link->endpoint);
     }
     event.request.message = message;
     core_step(host->core, &event);
