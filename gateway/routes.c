@@ -115,8 +115,8 @@ static bool authenticate(struct call *call)
         return false;
     }
     if (!call->claims.is_admin) {
-        call->options.as_user = call->claims.user;
-        call->options.as_device = call->claims.device;
+        call->options.call.as_user = call->claims.user;
+        call->options.call.as_device = call->claims.device;
     }
     return true;
 }
@@ -195,7 +195,7 @@ static void on_dequeued(struct call *call)
 
 static void user_call_start(struct call *call, struct slice body)
 {
-    const struct id user = id_of_name(ID_USER, slice_of_text(call->options.as_user));
+    const struct id user = id_of_name(ID_USER, slice_of_text(call->options.call.as_user));
     if (!user_queue_enter(&call->gateway->user_queue, &call->ticket, &user, body.size)) {
         status_fail(&call->status, STATUS_UNAVAILABLE,
                     "this user's waiting calls use too much memory; send fewer at once");
@@ -219,7 +219,7 @@ static void call_start(struct call *call)
     } else if (suspension_must_be_read(call)) {
         const bool is_kept = call_keep(call, body.data, body.size) != NULL;
         call_then(call, is_kept ? suspension_read(call) : NULL, on_suspension_read);
-    } else if (call->options.as_user != NULL && !call->method->is_long_poll) {
+    } else if (call->options.call.as_user != NULL && !call->method->is_long_poll) {
         user_call_start(call, body);
     } else {
         method_start(call, body);

@@ -10,11 +10,10 @@
 #include "ring/consistency.h"
 #include "proto/content.h"
 
-#define WRONG_SIZE_TEXT "the call's arguments have a wrong `size`: leave it 0"
 /* What a message takes beside its texts; for the count of bytes under way. */
 #define CALL_OVERHEAD_BYTES 256u
 
-static bool delegation_set(struct columba_future *future, const struct columba_call_as *call)
+static bool delegation_set(struct columba_future *future, const struct columba_call *call)
 {
     struct slice name;
     if (call->as_user == NULL && call->as_device == NULL) {
@@ -53,25 +52,6 @@ static bool made_at_set(struct columba_future *future, uint64_t made_at_ms)
     return true;
 }
 
-const char *call_options_take(const struct columba_client *client, const struct columba_call *call,
-                              struct columba_call_as *out_options)
-{
-    if (call == NULL) {
-        *out_options = (struct columba_call_as){.as_user = NULL};
-    } else if (call->size == sizeof(*out_options)) {
-        memcpy(out_options, call, sizeof(*out_options));
-        return NULL;
-    } else if (call->size != 0 && call->size != sizeof(*call) && call->size != CALL_SIZE_INTERNAL) {
-        return WRONG_SIZE_TEXT;
-    } else if (client->requires_call_as && call->size != CALL_SIZE_INTERNAL) {
-        return "initialise the call with COLUMBA_CALL_AS";
-    } else {
-        *out_options = (struct columba_call_as){.call = *call};
-    }
-    out_options->call.size = sizeof(*out_options);
-    return NULL;
-}
-
 struct id call_id_bound(const struct columba_future *future)
 {
     struct id bound = {{0}};
@@ -95,14 +75,13 @@ struct columba_future *call_begin(struct columba_client *client, const struct co
         future_refuse(future, ERR_INVALID, "%s", refusal);
         return future;
     }
-    struct columba_call_as as;
-    const char *problem = call_options_take(client, call, &as);
+    struct columba_call own = {.size = 0};
+    const char *problem = call != NULL ? arguments_take(call, &own, sizeof(own)) : NULL;
     if (problem != NULL) {
         future_refuse(future, ERR_INVALID, "%s", problem);
         return call_end(future);
     }
     enum consistency known;
-    const struct columba_call own = as.call;
     if (own.consistency != COLUMBA_CONSISTENCY_DEFAULT &&
         (!consistency_from_number((uint32_t)own.consistency, &known) ||
          known == CONSISTENCY_SERIAL)) {
@@ -113,10 +92,10 @@ struct columba_future *call_begin(struct columba_client *client, const struct co
     future->deadline_ms =
         library_now(client) + (own.timeout_ms > 0 ? own.timeout_ms : client->timeout_ms);
     future->consistency = own.consistency != 0 ? (uint32_t)own.consistency : client->consistency;
-    if (!made_at_set(future, as.made_at_ms)) {
+    if (!made_at_set(future, own.made_at_ms)) {
         return call_end(future);
     }
-    return delegation_set(future, &as) ? future : call_end(future);
+    return delegation_set(future, &own) ? future : call_end(future);
 }
 
 struct columba_future *call_begin_own(struct columba_client *client,
@@ -144,7 +123,7 @@ const char *arguments_take(const void *given, void *out, size_t size)
     }
     memcpy(&said, given, sizeof(said));
     if (said != 0 && said != size) {
-        return WRONG_SIZE_TEXT;
+        return "the call's arguments have a wrong `size`: leave it 0";
     }
     memcpy(out, given, size);
     return NULL;

@@ -105,7 +105,6 @@ static void signed_submit(struct columba_future *future, struct text_guard *keys
     const struct columba_id up_to = id_out(&clearing->request.conversation_clear.up_to);
     const uint64_t now_ms = library_now(future->client);
     const struct columba_call call = {
-        .size = CALL_SIZE_INTERNAL,
         .consistency = (enum columba_consistency)future->consistency,
         .timeout_ms = future->deadline_ms > now_ms ? (uint32_t)(future->deadline_ms - now_ms) : 1};
     COLUMBA_ASSERT(future->left == NULL);

@@ -149,7 +149,6 @@ static void node_request(struct erase_call *erase, const char *const *words, era
     }
     const uint64_t now_ms = library_now(future->client);
     const struct columba_call call = {
-        .size = CALL_SIZE_INTERNAL,
         .timeout_ms = future->deadline_ms > now_ms ? (uint32_t)(future->deadline_ms - now_ms) : 1};
     const char *node = erase->nodes != NULL ? erase->progress.node : NULL;
     size_t count = 0;

@@ -75,10 +75,10 @@ static void download_continue(struct file_job *job)
         piece_open(transfer);
         return;
     }
-    file_job_await(job,
-                   piece_row_get(job->client, &transfer->work.entry.file, transfer->chunk,
-                                 &transfer->options.call),
-                   row_received);
+    file_job_await(
+        job,
+        piece_row_get(job->client, &transfer->work.entry.file, transfer->chunk, &transfer->options),
+        row_received);
 }
 
 /* A nonce begins with a counter from 1, so the storage cannot pass one piece off as another. */
@@ -119,7 +119,7 @@ struct columba_future *columba_download_read(struct columba_transfer *transfer, 
     } else {
         file_job_await(&work->job,
                        piece_row_get(work->job.client, &work->entry.file, wanted_chunk(transfer),
-                                     &transfer->options.call),
+                                     &transfer->options),
                        nonce_received);
     }
     return call_end(future);

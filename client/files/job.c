@@ -99,8 +99,7 @@ void file_job_start(struct file_job *job, struct columba_future *future)
 const char *file_job_init(struct file_job *job, struct columba_client *client, uint32_t timeout_ms,
                           const struct columba_bucket *bucket)
 {
-    *job = (struct file_job){.client = client,
-                             .service = {.size = CALL_SIZE_INTERNAL, .timeout_ms = timeout_ms}};
+    *job = (struct file_job){.client = client, .service = {.timeout_ms = timeout_ms}};
     alarm_init(&job->pause, on_pause_over);
     return bucket_init(&job->bucket, client, bucket);
 }

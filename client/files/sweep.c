@@ -392,7 +392,9 @@ struct columba_future *columba_files_sweep(struct columba_client *client,
 {
     struct columba_future *future = call_begin(client, call, call_done_plain);
     struct columba_sweep scope;
-    if (call_is_begun(future) && call_arguments(future, given, &scope, sizeof(scope))) {
+    if (call_is_begun(future) && !id_is_zero(&future->delegation.user)) {
+        future_refuse(future, ERR_FORBIDDEN, "sweeping needs a service identity, and no as_user");
+    } else if (call_is_begun(future) && call_arguments(future, given, &scope, sizeof(scope))) {
         struct sweep *sweep = piece_job_begin(future, sizeof(*sweep), scope.bucket, call);
         if (sweep != NULL) {
             sweep_begin(sweep, &scope);

@@ -7,12 +7,10 @@
 #include "base/assert.h"
 
 /* call_begin has checked the options. */
-static void options_copy(struct columba_transfer *transfer, const struct columba_client *client,
-                         const struct columba_call *call)
+static void options_copy(struct columba_transfer *transfer, const struct columba_call *call)
 {
-    struct columba_call_as *options = &transfer->options;
-    const char *problem = call_options_take(client, call, options);
-    COLUMBA_ASSERT(problem == NULL);
+    struct columba_call *options = &transfer->options;
+    *options = call != NULL ? *call : (struct columba_call){.size = 0};
     options->made_at_ms = 0; /* a transfer writes one row several times */
     if (options->as_user != NULL) {
         snprintf(transfer->as_user, sizeof(transfer->as_user), "%s", options->as_user);
@@ -62,10 +60,10 @@ struct columba_transfer *transfer_create(struct columba_future *check,
     transfer->piece_capacity = capacity;
     transfer->work.entry.file = *file;
     chunks_begin(&transfer->stream, file);
-    options_copy(transfer, check->client, call);
+    options_copy(transfer, call);
     check->client->dependents++;
-    const char *problem = file_job_init(&transfer->work.job, check->client,
-                                        transfer->options.call.timeout_ms, bucket);
+    const char *problem =
+        file_job_init(&transfer->work.job, check->client, transfer->options.timeout_ms, bucket);
     if (problem != NULL) {
         columba_transfer_close(transfer);
         future_refuse(check, ERR_INVALID, "%s", problem);

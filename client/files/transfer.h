@@ -16,7 +16,7 @@ enum transfer_state {
 struct columba_transfer {
     crypto_generichash_state hash;
     struct piece_job work;
-    struct columba_call_as options;
+    struct columba_call options;
     uint8_t *piece;
     size_t piece_capacity;
     size_t piece_bytes;

@@ -136,8 +136,8 @@ static struct columba_future *admission_request(const struct columba_transfer *t
         .conversation = entry->conversation, .reader = entry->file.owner, .limit = 1};
     struct columba_client *client = transfer->work.job.client;
     return transfer->upload.needs_member
-               ? columba_members(client, &read, &transfer->options.call)
-               : columba_devices(client, entry->file.owner, &transfer->options.call);
+               ? columba_members(client, &read, &transfer->options)
+               : columba_devices(client, entry->file.owner, &transfer->options);
 }
 
 struct columba_future *columba_upload_begin(struct columba_transfer *transfer)
@@ -196,7 +196,7 @@ static void chunk_write(struct columba_transfer *transfer, struct slice plain)
                                           .nonce = transfer->upload.nonce,
                                           .sealed =
                                               slice_of(transfer->piece, transfer->piece_bytes)};
-        file_job_await(job, piece_row_put(job->client, file, &piece, &transfer->options.call),
+        file_job_await(job, piece_row_put(job->client, file, &piece, &transfer->options),
                        piece_is_object(file) ? object_write : step_succeed);
     } else {
         step_succeed(job);

@@ -64,9 +64,9 @@
  * conversation is a cryptographic hash of its name, so nobody can make another name with it. Times
  * are Unix milliseconds. Text handed in is NUL-terminated; bodies have a length.
  *
- * Structs. Set what is not used to zero. Those that calls take begin with their size: leave it 0,
- * except in columba_call_as. A release that changes a struct has a new soname. NULL where something
- * is needed is INVALID as well, never a crash; getters of NULL return NULL, 0 or INVALID.
+ * Structs. Set what is not used to zero. Those that calls take begin with their size: leave it 0.
+ * A release that changes a struct has a new soname. NULL where something is needed is INVALID as
+ * well, never a crash; getters of NULL return NULL, 0 or INVALID.
  *
  * Encryption. With an application key (columba_options_set_key…) bodies are sealed before they
  * leave the process and opened after they come back: XChaCha20-Poly1305 (draft-irtf-cfrg-xchacha),
@@ -264,10 +264,6 @@ COLUMBA_API enum columba_error_code columba_options_set_keyspace(struct columba_
  * do. A variable that is unset or empty leaves its option as it is. INVALID. */
 COLUMBA_API enum columba_error_code columba_options_read_environment(
     struct columba_options *options);
-/* For a service that acts for users: a `call` that is neither NULL nor made with COLUMBA_CALL_AS is
- * INVALID, instead of running with the service's permissions. */
-COLUMBA_API enum columba_error_code columba_options_require_call_as(
-    struct columba_options *options);
 /* Connections to each node, 1 to 8; default 1. */
 COLUMBA_API enum columba_error_code columba_options_set_connections_per_node(
     struct columba_options *options, uint32_t count);
@@ -388,13 +384,8 @@ struct columba_call {
     size_t size;                          /* 0, or sizeof */
     enum columba_consistency consistency; /* DEFAULT: the client's */
     uint32_t timeout_ms;                  /* 0: the client's */
-};
-
-/* For a service identity: the nodes check the call as if this user had made it, and reject it if
- * that device was unlinked. Initialise it with COLUMBA_CALL_AS, and pass the address of `call`.
- * Without the macro it looks like a plain columba_call: see columba_options_require_call_as. */
-struct columba_call_as {
-    struct columba_call call; /* its size is that of the whole struct */
+    /* For a service identity: the nodes check the call as if this user had made it, and reject it
+     * if that device was unlinked. A call that no user may make fails. NULL: the service's own. */
     const char *as_user;
     const char *as_device; /* may be NULL */
     /* For a caller that repeats calls by itself, with or without `as_user`: when the call was first
@@ -404,9 +395,16 @@ struct columba_call_as {
      * cover no newer one. 0: now, and the library handles TOO_LATE. */
     uint64_t made_at_ms;
 };
+
+/* A call for a user: initialise it with COLUMBA_CALL_AS, and pass the address of `call`. */
+struct columba_call_as {
+    struct columba_call call;
+};
 #define COLUMBA_CALL_AS(user, device)                                                              \
     {                                                                                              \
-        {sizeof(struct columba_call_as), COLUMBA_CONSISTENCY_DEFAULT, 0}, (user), (device), 0      \
+        {                                                                                          \
+            0, COLUMBA_CONSISTENCY_DEFAULT, 0, (user), (device), 0                                 \
+        }                                                                                          \
     }
 
 /* Done when a first node has been reached and knows us: it tells early what is wrong, and from then

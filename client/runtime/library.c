@@ -133,7 +133,6 @@ static void client_init(struct columba_client *client, const struct columba_opti
 {
     *client = (struct columba_client){.consistency = options->consistency,
                                       .timeout_ms = options->timeout_ms,
-                                      .requires_call_as = options->requires_call_as,
                                       .log = options->log,
                                       .log_user = options->log_user,
                                       .poller = POLLER_CLOSED,

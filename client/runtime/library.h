@@ -70,7 +70,6 @@ struct columba_options {
     uint32_t requests_max;
     bool is_administrator;
     bool is_single_address;
-    bool requires_call_as;
     struct login_options *login; /* NULL: none of them is set */
     char cluster_name[COLUMBA_NAME_MAX_BYTES + 1];
     char keyspace[COLUMBA_KEYSPACE_MAX_BYTES + 1];
@@ -243,7 +242,6 @@ struct columba_client {
     uint32_t file_unsent_s;     /* the same */
     bool is_single_address;
     bool is_suspended;
-    bool requires_call_as;
     uint64_t connections_made;
     uint32_t consistency;
     uint32_t timeout_ms;
@@ -430,9 +428,6 @@ bool call_history_goes_on(struct part *part, const struct message_history *page)
 struct id call_id_beside(struct id id, int step);
 /* The exclusive bound of the messages that are no newer than `made_at_ms`; zero without one. */
 struct id call_id_bound(const struct columba_future *future);
-/* Widens `call`, which may be NULL, to options for further calls. NULL, or why it is rejected. */
-const char *call_options_take(const struct columba_client *client, const struct columba_call *call,
-                              struct columba_call_as *out_options);
 
 /* A content's envelope and its body, sealed if there is a key. False: refused. */
 struct call_content {

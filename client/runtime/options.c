@@ -149,15 +149,6 @@ enum columba_error_code columba_options_read_environment(struct columba_options 
                : variable_read(options, "COLUMBA_KEYSPACE", columba_options_set_keyspace);
 }
 
-enum columba_error_code columba_options_require_call_as(struct columba_options *options)
-{
-    if (options == NULL) {
-        return COLUMBA_ERROR_INVALID;
-    }
-    options->requires_call_as = true;
-    return COLUMBA_ERROR_OK;
-}
-
 enum columba_error_code columba_options_set_connections_per_node(struct columba_options *options,
                                                                  uint32_t count)
 {

@@ -14,8 +14,7 @@
 static struct columba_call call_of(struct columba_secure *secure)
 {
     const struct job *job = container_of(device_task(secure->device), struct job, task);
-    struct columba_call call = {.size = CALL_SIZE_INTERNAL,
-                                .timeout_ms = secure->client->timeout_ms};
+    struct columba_call call = {.timeout_ms = secure->client->timeout_ms};
     uint64_t now_ms = library_now(secure->client);
     uint64_t deadline_ms = job->future == NULL ? UINT64_MAX : job->future->deadline_ms;
     if (deadline_ms < now_ms + call.timeout_ms) {

@@ -236,7 +236,7 @@ static void message_read(struct exchange *exchange, const struct file_holder *ho
     exchange->holder = *holder;
     struct columba_call_as options = exchange->options;
     if (exchange->claims.is_admin) {
-        options.as_user = NULL;
+        options.call.as_user = NULL;
     }
     exchange_await(exchange, message_file_read(exchange->gateway->config->client, holder, &options),
                    on_message);
@@ -323,7 +323,7 @@ static bool moderator_login(struct exchange *exchange)
     const char *authorization = http_header(exchange->request, "Authorization");
     if (login_check_backend(&exchange->gateway->login, authorization, wall_clock_ms(), &ignored)) {
         const bool is_admitted = exchange_admit(exchange, &(struct claims){.is_admin = true});
-        exchange->options.as_user = NULL;
+        exchange->options.call.as_user = NULL;
         return is_admitted;
     }
     if (!exchange_login(exchange)) {

@@ -29,7 +29,7 @@ struct columba_future *message_file_read(struct columba_client *client,
     const struct columba_id after = id_add(holder->message, -1);
     const struct columba_id before = id_add(holder->message, 1);
     const struct columba_history_read read = {.conversation = holder->name,
-                                              .reader = options->as_user,
+                                              .reader = options->call.as_user,
                                               .after = &after,
                                               .before = &before,
                                               .limit = 1};

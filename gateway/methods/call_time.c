@@ -10,7 +10,7 @@
 
 bool call_time_read(struct call *call)
 {
-    COLUMBA_ASSERT(call->options.made_at_ms == 0);
+    COLUMBA_ASSERT(call->options.call.made_at_ms == 0);
     const char *text = http_header(call->request, CALL_TIME_HEADER);
     if (text == NULL) {
         return true;
@@ -23,7 +23,7 @@ bool call_time_read(struct call *call)
                            text);
     }
     if (call->method->repeat == REPEAT_CALL_TIME) {
-        call->options.made_at_ms = time_ms;
+        call->options.call.made_at_ms = time_ms;
     }
     return true;
 }
@@ -31,7 +31,7 @@ bool call_time_read(struct call *call)
 bool call_time_may_start(struct call *call)
 {
     const enum repeat repeat = call->method->repeat;
-    const bool lacks_time = repeat == REPEAT_CALL_TIME && call->options.made_at_ms == 0;
+    const bool lacks_time = repeat == REPEAT_CALL_TIME && call->options.call.made_at_ms == 0;
     if ((lacks_time || repeat == REPEAT_ERASURE) && http_is_abandoned(call->request)) {
         return status_fail(&call->status, STATUS_UNAVAILABLE,
                            "the connection was closed before the write started; keep it open "
@@ -43,7 +43,7 @@ bool call_time_may_start(struct call *call)
 void call_time_explain(struct call *call, const struct columba_error_info *error)
 {
     const bool names_time = error->code == COLUMBA_ERROR_TOO_LATE && error->moved_to_ms != 0;
-    if (!names_time || call->options.made_at_ms == 0) {
+    if (!names_time || call->options.call.made_at_ms == 0) {
         return;
     }
     status_fail(&call->status, STATUS_ABORTED,

@@ -8,7 +8,7 @@ static struct columba_future *create_start(struct call *call, const void *input)
 {
     const Columba__V1__CreateConversationRequest *request = input;
     const struct columba_conversation_new create = {
-        .by = call->options.as_user,
+        .by = call->options.call.as_user,
         .name = request->conversation,
         .members = (const char *const *)request->members,
         .member_count = request->n_members,
@@ -75,7 +75,7 @@ static struct columba_future *update_start(struct call *call, const void *input)
     const uint32_t retention_s =
         request->retention_seconds == 0 ? COLUMBA_RETENTION_FOREVER : request->retention_seconds;
     const struct columba_conversation_change change = {
-        .by = call->options.as_user,
+        .by = call->options.call.as_user,
         .conversation = request->conversation,
         .title = request->new_title_case != 0 ? request->title : NULL,
         .history = (enum columba_history_from)request->history_from,
@@ -95,7 +95,7 @@ static struct columba_future *members_start(struct call *call, const void *input
 {
     const Columba__V1__ListMembersRequest *request = input;
     const struct columba_members_read read = {
-        .reader = call->options.as_user,
+        .reader = call->options.call.as_user,
         .conversation = request->conversation,
         .after = input_optional_id(call, "after", request->after),
         .limit = request->limit,
@@ -126,7 +126,7 @@ static struct columba_members_change change_of(const struct call *call, const ch
                                                char *const *members, size_t count)
 {
     return (struct columba_members_change){
-        .by = call->options.as_user,
+        .by = call->options.call.as_user,
         .conversation = conversation,
         .members = (const char *const *)members,
         .member_count = count,
@@ -179,7 +179,7 @@ static struct columba_future *bans_start(struct call *call, const void *input)
 {
     const Columba__V1__ListBansRequest *request = input;
     const struct columba_members_read read = {
-        .reader = call->options.as_user,
+        .reader = call->options.call.as_user,
         .conversation = request->conversation,
         .after = input_optional_id(call, "after", request->after),
     };

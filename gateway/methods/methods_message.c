@@ -230,7 +230,7 @@ static struct columba_future *history_start(struct call *call, const void *input
     const Columba__V1__GetHistoryRequest *request = input;
     const struct columba_history_read read = {
         .conversation = request->conversation,
-        .reader = call->options.as_user,
+        .reader = call->options.call.as_user,
         .before = input_optional_id(call, "before", request->before),
         .after = input_optional_id(call, "after", request->after),
         .around = input_optional_id(call, "around", request->around),

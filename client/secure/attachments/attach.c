@@ -356,8 +356,7 @@ static void retention_ask(struct transfer *transfer, const char *conversation)
 {
     struct columba_client *client = transfer->secure->client;
     const bool is_brief = transfer->may_defer && !client_is_connected(client->core);
-    const struct columba_call call = {.size = CALL_SIZE_INTERNAL,
-                                      .timeout_ms = is_brief ? CONNECT_WAIT_MS : 0};
+    const struct columba_call call = {.timeout_ms = is_brief ? CONNECT_WAIT_MS : 0};
     transfer_ask(transfer, columba_conversation_get(client, conversation, &call), retention_told);
 }
 

@@ -570,7 +570,6 @@ static void archive_look(struct alarm *alarm)
         state.has_key && (state.recovery != RECOVERY_NONE || has_successor || state.has_news ||
                           now_ms >= archive->head_due_ms || !has_caught_up(store, &state));
     archive->has_tried_catch_up = has_gap && !(has_work && archive->has_tried_catch_up);
-    archive->run.call.size = CALL_SIZE_INTERNAL;
     if (archive->has_tried_catch_up) {
         archive->run.steps = catching_up;
         run_next(archive);
@@ -658,7 +657,7 @@ static bool run_begin(struct columba_store *store, struct columba_future *future
         archive->run.steps = steps;
         archive->run.future = future;
         archive->run.call = call != NULL ? *call : (struct columba_call){0};
-        archive->run.call.size = CALL_SIZE_INTERNAL;
+        archive->run.call.made_at_ms = 0; /* a run writes one row several times */
         future->state = archive;
         future->left = caller_left;
     }

@@ -1,7 +1,7 @@
 /*
  * call-as USER DEVICE VERB OBJECT...: makes each call with as_user on one client, and prints the
  * names of the results. A USER or DEVICE of "-" is NULL. With the verb `as`, the user changes;
- * `slipping-as` does that without the macro.
+ * `zeroed-as` does that without the macro.
  */
 #include <columba.h>
 #include <stdio.h>
@@ -44,10 +44,10 @@ static enum columba_error_code run(struct columba_client *client, const char *ve
         return burst(client, object, call);
     }
     if (strcmp(verb, "unlink") == 0) {
-        return result_of(columba_device_unlink(client, call->as_user, object, &call->call));
+        return result_of(columba_device_unlink(client, call->call.as_user, object, &call->call));
     }
     if (strcmp(verb, "sync") == 0) {
-        const struct columba_session_new open = {.user = object, .device = call->as_device};
+        const struct columba_session_new open = {.user = object, .device = call->call.as_device};
         struct columba_session *session = columba_session_open(client, &open, NULL);
         const enum columba_error_code code = result_of(columba_session_next(session, &call->call));
         columba_session_destroy(session);
@@ -75,15 +75,14 @@ int main(int argc, char **argv)
         columba_options_destroy(options);
         return 0;
     }
-    columba_options_require_call_as(options);
     struct columba_client *client = columba_client_create(options, NULL);
     columba_options_destroy(options);
     struct columba_call_as call = COLUMBA_CALL_AS(name_of(argv[1]), name_of(argv[2]));
     for (int i = 3; i + 1 < argc; i += 2) {
         if (strcmp(argv[i], "as") == 0) {
-            call.as_user = name_of(argv[i + 1]);
-        } else if (strcmp(argv[i], "slipping-as") == 0) {
-            call = (struct columba_call_as){.as_user = argv[i + 1]};
+            call.call.as_user = name_of(argv[i + 1]);
+        } else if (strcmp(argv[i], "zeroed-as") == 0) {
+            call = (struct columba_call_as){.call = {.as_user = argv[i + 1]}};
         } else {
             puts(columba_error_name(run(client, argv[i], argv[i + 1], &call)));
         }

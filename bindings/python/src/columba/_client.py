@@ -99,10 +99,8 @@ class BaseClient(Events, Files, Profiles, Rows, Tables, Records, Erasure, Report
         view = copy.copy(self)
         view._owner = self._owner or self  # collecting the owner would close the connections
         view.user = user
-        view._call_as = struct("call_as", as_user=user, as_device=device)  # owns the memory
-        view._call = ffi.addressof(view._call_as, "call")
-        view._call.size = ffi.sizeof("struct columba_call_as")
-        view._call.consistency = self._call.consistency
+        view._call = struct("call", as_user=user, as_device=device,
+                            consistency=self._call.consistency)
         return view
 
     @operation

@@ -71,7 +71,6 @@ def envelope(reply_to: UUID | None, mentions: Iterable[str], ttl: int | None) ->
 class Connection(Resource):
     user: str | None
     _call: CData = ffi.NULL
-    _call_as: CData = ffi.NULL
     _secure: CData = ffi.NULL
     _suspended = False
     _jwt_set_at = -math.inf  # infinite where a function supplies them

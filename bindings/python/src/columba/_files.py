@@ -140,6 +140,4 @@ class Files(Account):
 
         Gateways do this regularly. Without a gateway, call it yourself.
         """
-        if self._call_as:  # the library would ignore the user
-            raise Error("FORBIDDEN", "sweeping needs a service identity, and no as_user")
         await self._request(lib.columba_files_sweep, struct("sweep", bucket=c_bucket(bucket)))

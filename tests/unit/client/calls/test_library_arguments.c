@@ -366,29 +366,6 @@ static void times_and_limits_are_checked(void **state)
     end();
 }
 
-static void requiring_call_as_rejects_plain_calls_but_not_the_librarys_own_steps(void **state)
-{
-    (void)state;
-    char contact[32];
-    node = fake_start(FAKE_WELL);
-    snprintf(contact, sizeof(contact), "127.0.0.1:%u", (unsigned)node->port);
-    struct columba_options *options = columba_options_create();
-    assert_int_equal(columba_options_set_contacts(options, contact), COLUMBA_ERROR_OK);
-    assert_int_equal(columba_options_require_call_as(options), COLUMBA_ERROR_OK);
-    client = columba_client_create(options, NULL);
-    columba_options_destroy(options);
-    const struct columba_call_as without_macro = {.as_user = "alice"};
-    const struct columba_call sized = {.size = sizeof(sized)};
-    const struct columba_call_as service = COLUMBA_CALL_AS(NULL, NULL);
-    ends(columba_connect(client, &without_macro.call), COLUMBA_ERROR_INVALID, "COLUMBA_CALL_AS");
-    ends(columba_connect(client, &sized), COLUMBA_ERROR_INVALID, "COLUMBA_CALL_AS");
-    assert_int_equal(finish(columba_connect(client, &service.call)), COLUMBA_ERROR_OK);
-    answer_with(MESSAGE_WIDE_READ, (struct message){.type = MESSAGE_WIDE_PAGE});
-    const struct columba_sweep sweep = {.user = "alice"};
-    assert_int_equal(finish(columba_files_sweep(client, &sweep, NULL)), COLUMBA_ERROR_OK);
-    end();
-}
-
 static void the_size_of_arguments_is_zero_or_their_own(void **state)
 {
     (void)state;
@@ -677,7 +654,6 @@ int main(void)
         cmocka_unit_test(what_is_asked_of_nothing_is_nothing),
         cmocka_unit_test(options_take_no_null),
         cmocka_unit_test(times_and_limits_are_checked),
-        cmocka_unit_test(requiring_call_as_rejects_plain_calls_but_not_the_librarys_own_steps),
         cmocka_unit_test(the_size_of_arguments_is_zero_or_their_own),
         cmocka_unit_test(the_version_is_a_number_too),
         cmocka_unit_test(what_is_at_its_limit_is_taken_and_one_more_is_not),

@@ -5,7 +5,7 @@
 static struct columba_call_as made_at(uint64_t unix_ms)
 {
     struct columba_call_as options = COLUMBA_CALL_AS(NULL, NULL);
-    options.made_at_ms = unix_ms;
+    options.call.made_at_ms = unix_ms;
     return options;
 }
 
