@@ -65,6 +65,14 @@ struct sending {
     uint32_t moves;
 };
 
+uint32_t send_move_after_ms_of(const struct columba_message_send *send)
+{
+    if (send->move_after_ms == COLUMBA_MOVE_NEVER) {
+        return 0;
+    }
+    return send->move_after_ms != 0 ? send->move_after_ms : COLUMBA_MOVE_AFTER_MS;
+}
+
 uint32_t send_move_after_ms(uint32_t first_ms, uint32_t moves)
 {
     return moves >= SEND_MOVES_MAX || first_ms > UINT32_MAX >> moves ? SEND_FOLLOWS_MOVES
@@ -201,7 +209,8 @@ static struct sending *sending_begin(struct columba_future *future, const struct
     return sending;
 }
 
-static void send_submit(struct columba_future *future, const struct columba_message_send *send)
+static void send_submit(struct columba_future *future, const struct columba_message_send *send,
+                        uint32_t move_after_ms)
 {
     struct call_content content = send_content(send);
     struct slice from;
@@ -222,8 +231,8 @@ static void send_submit(struct columba_future *future, const struct columba_mess
     /* Only its device can encrypt an end-to-end message for another id. */
     struct sending sending = {
         .direct = direct,
-        .send = {.conversation = content.conversation_id, .move_after_ms = send->move_after_ms},
-        .move_after_ms = send->type == COLUMBA_TYPE_SECURE ? 0 : send->move_after_ms};
+        .send = {.conversation = content.conversation_id, .move_after_ms = move_after_ms},
+        .move_after_ms = send->type == COLUMBA_TYPE_SECURE ? 0 : move_after_ms};
     const bool has_id = send->message != NULL || client_time_is_known(future->client->core);
     if (has_id) {
         sending.send.message = message_id_of(future, send, from, &content.conversation_id);
@@ -258,7 +267,19 @@ struct columba_future *columba_send(struct columba_client *client,
     }
     struct columba_message_send own;
     if (call_arguments(future, send, &own, sizeof(own))) {
-        send_submit(future, &own);
+        send_submit(future, &own, send_move_after_ms_of(&own));
+    }
+    return call_end(future);
+}
+
+struct columba_future *send_encrypted(struct columba_client *client,
+                                      const struct columba_message_send *send,
+                                      const struct columba_call *call)
+{
+    COLUMBA_ASSERT(send->type == COLUMBA_TYPE_SECURE);
+    struct columba_future *future = call_begin(client, call, call_done_plain);
+    if (call_is_begun(future)) {
+        send_submit(future, send, send->move_after_ms);
     }
     return call_end(future);
 }

@@ -466,11 +466,13 @@ struct columba_message_send {
     const char *to_user;
     /* A message whose id is older than this when it arrives, behind a newer message, gets a new id,
      * so that it does not count as read. columba_future_message has that id when the call is done,
-     * and repeating the send with either id stores one message. 0: the id never changes. Usually
-     * COLUMBA_MOVE_AFTER_MS, which is also the minimum. */
+     * and repeating the send with either id stores one message. 0: COLUMBA_MOVE_AFTER_MS, which is
+     * also the minimum. Pass COLUMBA_MOVE_NEVER for a body that you have bound to its id. */
     uint32_t move_after_ms;
 };
 #define COLUMBA_MOVE_AFTER_MS 2000
+/* The message keeps its id. If it is late, it may count as read before anybody has seen it. */
+#define COLUMBA_MOVE_NEVER UINT32_MAX
 
 /* Sends a message that the nodes can read, unless an application key is set; for the members'
  * devices alone: columba_secure_send. Its id carries the nodes' time, whatever the device's clock
@@ -482,7 +484,8 @@ COLUMBA_API struct columba_future *columba_send(struct columba_client *client,
                                                 const struct columba_call *call);
 /* The message id of a columba_send: there as soon as the call returned, or, where the client had
  * not reached any node yet, as soon as it has. Until then it is zero, and nothing was sent; so it
- * is at the end of a call that was refused for its arguments, or never reached a node. */
+ * is at the end of a call that was refused for its arguments, or never reached a node. A late
+ * message gets a new id, so read it again when the call is done. */
 COLUMBA_API struct columba_id columba_future_message(const struct columba_future *future);
 
 /* --- change: messages that were sent -------------------------------------------------------- */

@@ -472,6 +472,12 @@ bool send_seal(struct columba_future *future, const struct id *conversation,
 struct columba_future *send_sealed(struct columba_client *client, const struct id *conversation,
                                    const struct id *message, struct slice content,
                                    uint32_t move_after_ms);
+/* A device's own ciphertext. Its move_after_ms is the protocol's, in which 0 means never. */
+struct columba_future *send_encrypted(struct columba_client *client,
+                                      const struct columba_message_send *send,
+                                      const struct columba_call *call);
+/* The protocol's move_after_ms for a program's message. */
+uint32_t send_move_after_ms_of(const struct columba_message_send *send);
 /* move_after_ms for a message that has been moved so often. It doubles and finally stops, so that a
  * slow link or a rate limit cannot keep a message moving. */
 #define SEND_MOVES_MAX 8u

@@ -48,7 +48,7 @@ static struct columba_future *ask_call(struct columba_client *client, const stru
     case ASK_REMOVE:
         return columba_members_remove(client, &ask->of.change, call);
     case ASK_SEND:
-        return columba_send(client, &ask->of.send, call);
+        return send_encrypted(client, &ask->of.send, call);
     case ASK_EDIT:
         return columba_edit(client, &ask->of.edit, call);
     case ASK_REACT:

@@ -889,7 +889,7 @@ struct columba_future *columba_secure_send(struct columba_secure *secure,
                                          .type = send.type,
                                          .use = SEAL_USE_BODY};
     if (text_make(secure, future, &content, &text.body)) {
-        text.move_after_ms = send.move_after_ms;
+        text.move_after_ms = send_move_after_ms_of(&send);
         text_begin(secure, future, &text, send.message, send.from, send.to);
     }
     return call_end(future);

@@ -63,7 +63,6 @@ static struct columba_future *send_start(struct call *call, const void *input)
         .media_url = input_optional(request->media_url),
         .message = input_idempotency_key(call, request->idempotency_key),
         .envelope = &envelope,
-        .move_after_ms = COLUMBA_MOVE_AFTER_MS,
     };
     recipient_read(call, request, &send);
     input_require(call, request->type <= UINT8_MAX, "type: at most 255");

@@ -231,7 +231,8 @@ static void say(const char *words)
                                               .body = sealed.data,
                                               .body_bytes = sealed.size,
                                               .type = COLUMBA_TYPE_SECURE,
-                                              .message = &id};
+                                              .message = &id,
+                                              .move_after_ms = COLUMBA_MOVE_NEVER};
     done(columba_send(client, &send, NULL));
 }
 

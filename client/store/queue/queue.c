@@ -105,7 +105,8 @@ static enum columba_error_code message_accept(struct columba_store *store,
     }
     if (call_arguments(desk, send, &own, sizeof(own))) {
         bool is_other = own.from != NULL && strcmp(own.from, store->user) != 0;
-        if (is_other || own.message != NULL || own.created_at_ms != 0) {
+        if (is_other || own.message != NULL || own.created_at_ms != 0 ||
+            own.move_after_ms == COLUMBA_MOVE_NEVER) {
             future_refuse(desk, ERR_INVALID,
                           "a store sends only as its own user, and assigns ids and times itself");
         }

@@ -186,7 +186,8 @@ static void message_send(struct conversation *conversation, sqlite3_stmt *rows)
                                               .type = message.type,
                                               .media_url = message.media_url,
                                               .message = &message.id,
-                                              .created_at_ms = message.created_at_ms};
+                                              .created_at_ms = message.created_at_ms,
+                                              .move_after_ms = COLUMBA_MOVE_NEVER};
     calls_add(convert, columba_send(convert->writers[writer].client, &send, NULL),
               conversation->name);
     arena_reset(&conversation->arena);

@@ -46,11 +46,8 @@ static void left_out_warn(struct tool *tool, struct columba_secure *secure,
 
 static bool line_send(struct talk *talk, size_t bytes)
 {
-    const struct columba_message_send send = {.size = sizeof(send),
-                                              .to = talk->conversation,
-                                              .body = talk->line,
-                                              .body_bytes = bytes,
-                                              .move_after_ms = COLUMBA_MOVE_AFTER_MS};
+    const struct columba_message_send send = {
+        .size = sizeof(send), .to = talk->conversation, .body = talk->line, .body_bytes = bytes};
     struct columba_future *sent = columba_secure_send(talk->secure, &send, NULL);
     bool is_sent = tool_wait(talk->tool, sent, "sending to %s", talk->conversation);
     if (is_sent) {
@@ -177,7 +174,6 @@ static bool send_run(struct tool *tool, struct columba_secure *secure,
     const char *const *arguments = tool->arguments;
     struct columba_envelope envelope = options->envelope;
     struct columba_message_send send = {.size = sizeof(send),
-                                        .move_after_ms = COLUMBA_MOVE_AFTER_MS,
                                         .to = arguments[2],
                                         .body = arguments[3],
                                         .body_bytes = strlen(arguments[3]),

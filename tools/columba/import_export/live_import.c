@@ -82,7 +82,8 @@ static struct columba_future *job_ask(const struct job *job)
                                               .body_bytes = message->text_bytes,
                                               .type = message->type,
                                               .media_url = message->media_url,
-                                              .message = job->attempts > 0 ? &message->id : NULL};
+                                              .message = job->attempts > 0 ? &message->id : NULL,
+                                              .move_after_ms = COLUMBA_MOVE_NEVER};
     return columba_send(client_of(live), &send, NULL);
 }
 

@@ -1,5 +1,5 @@
 /*
- * send --from USER --to CONVERSATION | --to-user USER [--id ID [--may-move]] [--reply-to ID]
+ * send --from USER --to CONVERSATION | --to-user USER [--id ID] [--keep-id] [--reply-to ID]
  *      [--mention USER …] [--mention-everybody] [--expires TIME] [--type TYPE] [--media-url URL]
  * TEXT:
  *      {"id", "conversation", "from", "ts_ms"}
@@ -22,7 +22,7 @@ struct send_options {
     char *to;
     char *to_user;
     char *id;
-    int may_move;
+    int keeps_id;
     char *reply_to;
     char **mentions;
     int mentions_everybody;
@@ -70,18 +70,18 @@ static enum tool_exit send_text(struct tool *tool, struct send_options *options,
     if (options->file && !file_attach(tool, options)) {
         return TOOL_FAILED;
     }
-    const struct columba_message_send send = {
-        .size = sizeof(send),
-        .move_after_ms = id == NULL || options->may_move ? COLUMBA_MOVE_AFTER_MS : 0,
-        .from = options->from,
-        .to = options->to_user ? NULL : options->to,
-        .to_user = options->to_user,
-        .body = body.data,
-        .body_bytes = body.size,
-        .type = options->type,
-        .media_url = options->media_url,
-        .message = id,
-        .envelope = &options->envelope};
+    const struct columba_message_send send = {.size = sizeof(send),
+                                              .move_after_ms =
+                                                  options->keeps_id ? COLUMBA_MOVE_NEVER : 0,
+                                              .from = options->from,
+                                              .to = options->to_user ? NULL : options->to,
+                                              .to_user = options->to_user,
+                                              .body = body.data,
+                                              .body_bytes = body.size,
+                                              .type = options->type,
+                                              .media_url = options->media_url,
+                                              .message = id,
+                                              .envelope = &options->envelope};
     struct columba_future *sent = columba_send(tool->client, &send, NULL);
     bool is_sent = tool_wait(tool, sent, "sending to %s", options->to);
     if (is_sent) {
@@ -92,7 +92,7 @@ static enum tool_exit send_text(struct tool *tool, struct send_options *options,
         char text[COLUMBA_ID_TEXT_BYTES];
         columba_id_to_text(&message, text);
         tool_say(tool,
-                 "the message may have been sent; repeat the command with --id %s --may-move to "
+                 "the message may have been sent; repeat the command with --id %s to "
                  "send it exactly once",
                  text);
         if (options->file) {
@@ -209,8 +209,8 @@ enum tool_exit send_command(struct tool *tool, int argc, const char **argv)
          "send to the direct conversation with this user", "USER"},
         {"id", 0, POPT_ARG_STRING, &options.id, 0,
          "retry the earlier attempt that had this message id", "ID"},
-        {"may-move", 0, POPT_ARG_NONE, &options.may_move, 0,
-         "with --id: take a new id if newer messages have arrived", NULL},
+        {"keep-id", 0, POPT_ARG_NONE, &options.keeps_id, 0,
+         "keep the id even behind newer messages, where it may count as read", NULL},
         {"reply-to", 0, POPT_ARG_STRING, &options.reply_to, 0, "the message to reply to", "ID"},
         {"mention", 0, POPT_ARG_ARGV, &options.mentions, 0, "mention this user; repeatable",
          "USER"},

@@ -121,16 +121,18 @@ class BaseClient(Events, Files, Profiles, Rows, Tables, Records, Erasure, Report
         media_url: str | None = None,
         message_id: UUID | None = None,
         type: int = MessageType.TEXT,
+        keep_id: bool = False,
     ) -> UUID:
         """Sends to the conversation `to`, or directly `to_user`, and returns the stored id.
 
         The message expires after `ttl` seconds. To repeat a failed send, pass Error.message_id.
-        It is stored once, under a new id if newer messages have arrived meanwhile.
+        It is stored once, under a new id if newer messages have arrived meanwhile. Set `keep_id`
+        for a body that is bound to its id; if it is late, it may then count as read.
         """
         message = struct("message_send", from_=self._sender(), to=to, to_user=to_user,
                          body=c_body(body), media_url=media_url, message=c_id(message_id),
                          envelope=envelope(reply_to, mentions, ttl), type=type,
-                         move_after_ms=lib.COLUMBA_MOVE_AFTER_MS)
+                         move_after_ms=lib.COLUMBA_MOVE_NEVER if keep_id else 0)
         return await self._fetch(lambda future: to_uuid(lib.columba_future_message(future)),
                                  lib.columba_send, message)
 
