@@ -238,7 +238,9 @@ COLUMBA_API const char *columba_options_error(const struct columba_options *opti
 /* "HOST[:PORT],…": nodes to begin with (any of the cluster; the rest is learned from them), at
  * most 64. HOST is an IPv4 address, an IPv6 address (in brackets if a port follows), or a host
  * name, which is looked up (/etc/hosts and DNS, without blocking) when it is connected to; all its
- * addresses are tried. Default: 127.0.0.1. INVALID. */
+ * addresses are tried. INVALID. A client whose options have no contacts belongs to the cluster of
+ * its environment: it takes COLUMBA_CONTACT, else 127.0.0.1, and COLUMBA_KEYSPACE unless a keyspace
+ * is set. */
 COLUMBA_API enum columba_error_code columba_options_set_contacts(struct columba_options *options,
                                                                  const char *contacts);
 /* For calls that do not name a level. */
@@ -247,16 +249,14 @@ COLUMBA_API enum columba_error_code columba_options_set_consistency(struct colum
 /* A call's time, retries included; default 10,000. 0 is INVALID. */
 COLUMBA_API enum columba_error_code columba_options_set_timeout_ms(struct columba_options *options,
                                                                    uint32_t timeout_ms);
-/* Only talk to nodes of this cluster (WRONG_CLUSTER otherwise). Default: any. */
+/* Only talk to nodes of this cluster (WRONG_CLUSTER otherwise). Default: any. "" is INVALID. */
 COLUMBA_API enum columba_error_code columba_options_set_cluster_name(
     struct columba_options *options, const char *name);
 /*
  * The keyspace in which the client works: users, conversations and rows of other ones it neither
- * sees nor reaches, though they have the same names and, to applications, the same ids. Default,
- * and
- * "": the cluster's default one. One that is not there is UNKNOWN_KEYSPACE, which names those that
- * are
- * (`columbactl keyspace create` makes one).
+ * sees nor reaches, though they have the same names and, to applications, the same ids. Default:
+ * the cluster's default one. "" is INVALID. One that is not there is UNKNOWN_KEYSPACE, which names
+ * those that are (`columbactl keyspace create` makes one).
  */
 COLUMBA_API enum columba_error_code columba_options_set_keyspace(struct columba_options *options,
                                                                  const char *name);
@@ -311,7 +311,8 @@ COLUMBA_API enum columba_error_code columba_options_set_log(struct columba_optio
                                                             void *user);
 
 /* A client; it connects when the first call needs it to. NULL on failure, with
- * the reason in out_error (which may be NULL): NO_MEMORY, IO (no file descriptors left). */
+ * the reason in out_error (which may be NULL): NO_MEMORY, IO (no file descriptors left), INVALID (a
+ * variable of the environment). */
 COLUMBA_API struct columba_client *columba_client_create(const struct columba_options *options,
                                                          struct columba_error_info *out_error);
 /* Closes the connections. Futures that are not done become done with CANCELLED. Callbacks that have

@@ -155,15 +155,9 @@ static void client_init(struct columba_client *client, const struct columba_opti
     contact_name(client, &first);
 }
 
-struct columba_client *columba_client_create(const struct columba_options *options,
-                                             struct columba_error_info *out_error)
+static struct columba_client *client_make(const struct columba_options *options,
+                                          struct columba_error_info *error)
 {
-    struct columba_error_info ignored;
-    struct columba_error_info *error = out_error != NULL ? out_error : &ignored;
-    if (options == NULL) {
-        error_fill(error, ERR_INVALID, "the options are NULL");
-        return NULL;
-    }
     struct columba_client *client = malloc(sizeof(*client));
     if (client == NULL) {
         error_fill(error, ERR_NO_MEMORY, "%s", error_text(ERR_NO_MEMORY));
@@ -190,6 +184,31 @@ struct columba_client *columba_client_create(const struct columba_options *optio
         columba_client_destroy(client);
         return NULL;
     }
+    return client;
+}
+
+struct columba_client *columba_client_create(const struct columba_options *options,
+                                             struct columba_error_info *out_error)
+{
+    struct columba_error_info ignored;
+    struct columba_error_info *error = out_error != NULL ? out_error : &ignored;
+    if (options == NULL) {
+        error_fill(error, ERR_INVALID, "the options are NULL");
+        return NULL;
+    }
+    if (options->has_own_contacts || options->login != NULL) {
+        return client_make(options, error);
+    }
+    struct columba_options located = *options;
+    located.contact_text = NULL; /* the one thing that the copy may come to own */
+    struct columba_client *client = NULL;
+    const enum columba_error_code code = options_locate(&located);
+    if (code == COLUMBA_ERROR_OK) {
+        client = client_make(&located, error);
+    } else {
+        error_fill(error, (enum columba_error)code, "%s", located.error);
+    }
+    free(located.contact_text);
     return client;
 }
 

@@ -62,7 +62,8 @@
 struct columba_options {
     struct client_contact contacts[CLIENT_CONTACTS_MAX];
     uint32_t contact_count;
-    char *contact_text; /* what the contacts are views into */
+    bool has_own_contacts; /* not the default ones */
+    char *contact_text;    /* what the contacts are views into */
     enum columba_consistency consistency;
     uint32_t timeout_ms;
     uint32_t connections_per_node;
@@ -79,6 +80,10 @@ struct columba_options {
     void *log_user;
     char error[COLUMBA_ERROR_TEXT_BYTES];
 };
+
+/* Gives options without contacts of their own the environment's. On failure, `error` has the
+ * reason. */
+enum columba_error_code options_locate(struct columba_options *options);
 
 struct columba_future;
 struct content;

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/assert.h"
 #include "client/runtime/library.h"
 #include "client/runtime/login.h"
 #include "ring/consistency.h"
@@ -31,6 +32,7 @@ struct columba_options *columba_options_create(void)
         columba_options_destroy(options);
         return NULL;
     }
+    options->has_own_contacts = false;
     return options;
 }
 
@@ -72,6 +74,7 @@ enum columba_error_code columba_options_set_contacts(struct columba_options *opt
     free(options->contact_text);
     options->contact_text = text;
     options->contact_count = count;
+    options->has_own_contacts = true;
     memcpy(options->contacts, parsed, count * sizeof(parsed[0]));
     return COLUMBA_ERROR_OK;
 }
@@ -106,6 +109,10 @@ enum columba_error_code columba_options_set_cluster_name(struct columba_options 
     if (options == NULL || name == NULL || strlen(name) > COLUMBA_NAME_MAX_BYTES) {
         return option_wrong(options, ERR_INVALID, "a cluster's name has at most 512 bytes");
     }
+    if (name[0] == '\0') {
+        return option_wrong(options, ERR_INVALID,
+                            "the cluster's name is empty: set none to accept any cluster");
+    }
     snprintf(options->cluster_name, sizeof(options->cluster_name), "%s", name);
     return COLUMBA_ERROR_OK;
 }
@@ -115,6 +122,10 @@ enum columba_error_code columba_options_set_keyspace(struct columba_options *opt
 {
     if (options == NULL || name == NULL || strlen(name) > COLUMBA_KEYSPACE_MAX_BYTES) {
         return option_wrong(options, ERR_INVALID, "a keyspace's name has at most 64 bytes");
+    }
+    if (name[0] == '\0') {
+        return option_wrong(options, ERR_INVALID,
+                            "the keyspace's name is empty: set none for the default keyspace");
     }
     snprintf(options->keyspace, sizeof(options->keyspace), "%s", name);
     return COLUMBA_ERROR_OK;
@@ -147,6 +158,18 @@ enum columba_error_code columba_options_read_environment(struct columba_options 
     return code != COLUMBA_ERROR_OK
                ? code
                : variable_read(options, "COLUMBA_KEYSPACE", columba_options_set_keyspace);
+}
+
+/* The identity comes from the environment, so the cluster and keyspace that it is for do too. */
+enum columba_error_code options_locate(struct columba_options *options)
+{
+    COLUMBA_ASSERT(!options->has_own_contacts);
+    enum columba_error_code code =
+        variable_read(options, "COLUMBA_CONTACT", columba_options_set_contacts);
+    if (code == COLUMBA_ERROR_OK && options->keyspace[0] == '\0') {
+        code = variable_read(options, "COLUMBA_KEYSPACE", columba_options_set_keyspace);
+    }
+    return code;
 }
 
 enum columba_error_code columba_options_set_connections_per_node(struct columba_options *options,

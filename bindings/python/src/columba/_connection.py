@@ -36,9 +36,9 @@ RETENTION_FOREVER = 2**32 - 1
 def create_client(contacts: str | None, timeout: float, *, single_address: bool = False,
                   device: tuple[str, str] | None = None, **settings: FilePath | None) -> CData:
     """Each setting that is not None goes to the columba_options_set_ function of its name."""
-    settings["contacts"] = contacts or os.environ.get("COLUMBA_CONTACT") or None
+    settings["contacts"] = contacts
     if settings["keyspace"] is None:
-        settings["keyspace"] = os.environ.get("COLUMBA_KEYSPACE")
+        settings["keyspace"] = os.environ.get("COLUMBA_KEYSPACE") or None
     values = {name: c_string(value) for name, value in settings.items() if value is not None}
     if "identity" in values and "identity_file" in values:
         log.warning("identity and identity_file are both given; only identity is used")
