@@ -145,9 +145,9 @@ static bool field_read(struct record_reading *reading, const struct record_colum
         !field_value_from_json(column, json, reading->arena, &value)) {
         return false;
     }
-    field.key = key.data;
+    field.key = key.size > 0 ? key.data : NULL;
     field.key_bytes = key.size;
-    field.value = value.data;
+    field.value = value.size > 0 ? value.data : NULL;
     field.value_bytes = value.size;
     reading->fields[reading->count++] = field;
     return true;
@@ -248,8 +248,9 @@ const char *record_from_json(json_t *json, struct arena *arena, struct columba_r
         !value_from_json(type->key, json_object_get(json, type->key_name), arena, &key)) {
         return type->key_name;
     }
-    *out_record = (struct columba_record){
-        .type = (enum columba_record_type)type->number, .key = key.data, .key_bytes = key.size};
+    *out_record = (struct columba_record){.type = (enum columba_record_type)type->number,
+                                          .key = key.size > 0 ? key.data : NULL,
+                                          .key_bytes = key.size};
     memcpy(out_record->owner.bytes, owner.data, ID_BYTES);
     const char *problem = partition_read(json, arena, out_record);
     return problem != NULL ? problem : fields_read(json, type, arena, out_record);

@@ -55,8 +55,9 @@ static bool options_fill(struct tool *tool, struct columba_options *options,
         *out_exit = tool_wrong(tool, "--contact is empty: name a node, or omit the option");
         return false;
     }
-    if (contact && contact[0] &&
-        !option_set(tool, options, name, columba_options_set_contacts(options, contact),
+    /* Without contacts, the library would take COLUMBA_KEYSPACE even where it does not apply. */
+    contact = contact && contact[0] ? contact : "127.0.0.1";
+    if (!option_set(tool, options, name, columba_options_set_contacts(options, contact),
                     out_exit)) {
         return false;
     }

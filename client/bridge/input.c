@@ -153,6 +153,10 @@ static enum columba_error names_read(struct input *input, sqlite3_stmt *row,
         return ERR_INVALID;
     }
     field->count = (size_t)sqlite3_column_int(row, EACH_LENGTH);
+    if (field->count == 0) {
+        field->names = NULL;
+        return COLUMBA_OK;
+    }
     field->names = arena_allocate_array(&input->arena, field->count + 1, sizeof(field->names[0]));
     sqlite3_stmt *names = rows_open(sqlite3_db_handle(row), row_text(row, EACH_VALUE));
     enum columba_error error = field->names != NULL && names != NULL ? COLUMBA_OK : ERR_NO_MEMORY;

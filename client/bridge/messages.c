@@ -55,7 +55,8 @@ static void message_send(struct bridge_call *call, const struct input *input)
     for (size_t i = 0; i < input->mentions.count; i++) {
         mentions[i] = columba_user_id(input->mentions.names[i]);
     }
-    const struct columba_envelope envelope = {.mentions = mentions,
+    const struct columba_envelope envelope = {.mentions =
+                                                  input->mentions.count > 0 ? mentions : NULL,
                                               .mention_count = input->mentions.count,
                                               .mentions_everybody = input->mentions_everyone.flag,
                                               .lifetime_s = input->ttl_seconds.u32};

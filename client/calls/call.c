@@ -76,9 +76,7 @@ struct columba_future *call_begin(struct columba_client *client, const struct co
         return future;
     }
     struct columba_call own = {.size = 0};
-    const char *problem = call != NULL ? arguments_take(call, &own, sizeof(own)) : NULL;
-    if (problem != NULL) {
-        future_refuse(future, ERR_INVALID, "%s", problem);
+    if (call != NULL && !call_arguments(future, call, &own, sizeof(own))) {
         return call_end(future);
     }
     enum consistency known;
@@ -115,23 +113,8 @@ struct columba_future *call_begin_own(struct columba_client *client,
     return call_end(future);
 }
 
-const char *arguments_take(const void *given, void *out, size_t size)
+bool call_accept(struct columba_future *future, const char *problem)
 {
-    size_t said;
-    if (given == NULL) {
-        return "the call's arguments are missing (NULL)";
-    }
-    memcpy(&said, given, sizeof(said));
-    if (said != 0 && said != size) {
-        return "the call's arguments have a wrong `size`: leave it 0";
-    }
-    memcpy(out, given, size);
-    return NULL;
-}
-
-bool call_arguments(struct columba_future *future, const void *given, void *out, size_t size)
-{
-    const char *problem = arguments_take(given, out, size);
     if (problem != NULL) {
         future_refuse(future, ERR_INVALID, "%s", problem);
     }
@@ -279,10 +262,6 @@ bool call_members(struct columba_future *future, const char *const *names, size_
                       COLUMBA_MEMBERS_MAX);
         return false;
     }
-    if (names == NULL && count > 0) {
-        future_refuse(future, ERR_INVALID, "members is NULL, but its count is %zu", count);
-        return false;
-    }
     struct message_member *members = call_allocate(future, count, sizeof(members[0]));
     for (size_t i = 0; members != NULL && i < count; i++) {
         /* NULL among them is no name. */
@@ -423,11 +402,6 @@ bool call_content_check(struct columba_future *future, const struct call_content
 {
     if (!call_name(future, "sender", content->from, out_from) ||
         !call_time(future, content->created_at_ms)) {
-        return false;
-    }
-    if (content->body == NULL && content->body_bytes > 0) {
-        future_refuse(future, ERR_INVALID, "the body is NULL, but its length is %zu",
-                      content->body_bytes);
         return false;
     }
     if (content->body_bytes > COLUMBA_BODY_MAX_BYTES) {

@@ -194,12 +194,13 @@ struct columba_future *columba_admin(struct columba_client *client, const char *
                                      size_t argument_count, const struct columba_call *call)
 {
     struct columba_future *future = call_begin(client, call, admin_done);
-    if (!call_is_begun(future)) {
-        return future;
+    if (!call_is_begun(future) ||
+        !call_accept(future, list_problem(arguments, argument_count, ADMIN_ARGUMENTS_MAX))) {
+        return call_end(future);
     }
     struct node_call *state = node_call_create(future, node, admin_done);
-    if (state != NULL && (command == NULL || (arguments == NULL && argument_count > 0))) {
-        future_refuse(future, ERR_INVALID, "the command, or its arguments, are missing (NULL)");
+    if (state != NULL && command == NULL) {
+        future_refuse(future, ERR_INVALID, "the command is missing (NULL)");
     } else if (state != NULL && argument_count > ADMIN_ARGUMENTS_MAX) {
         future_refuse(future, ERR_INVALID, "a command takes at most %u arguments",
                       ADMIN_ARGUMENTS_MAX);

@@ -74,11 +74,6 @@ static bool change_check(struct columba_future *future, const struct columba_cas
                       change->value_bytes, COLUMBA_CAS_VALUE_MAX_BYTES);
         return false;
     }
-    if (change->value == NULL && change->value_bytes > 0) {
-        future_refuse(future, ERR_INVALID, "the value is NULL, but its length is %zu",
-                      change->value_bytes);
-        return false;
-    }
     return true;
 }
 

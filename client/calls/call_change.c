@@ -110,11 +110,6 @@ static bool mark_check(struct columba_future *future, const struct change_call *
                       is_column ? "the column's value" : "the reaction", change->value.size, most);
         return false;
     }
-    if (change->value.size > 0 && change->value.data == NULL) {
-        future_refuse(future, ERR_INVALID, "the value is NULL, but its length is %zu",
-                      change->value.size);
-        return false;
-    }
     struct slice name;
     if (is_column && !call_name(future, "column", change->name, &name)) {
         return false;

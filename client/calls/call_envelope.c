@@ -38,9 +38,6 @@ bool call_envelope_check(struct columba_future *future, const struct columba_env
         future_refuse(future, ERR_TOO_LARGE,
                       "a message can mention at most %u users by name; mention everybody instead",
                       COLUMBA_MENTIONS_MAX);
-    } else if (envelope->mention_count > 0 && envelope->mentions == NULL) {
-        future_refuse(future, ERR_INVALID, "mentions is NULL, but its count is %zu",
-                      envelope->mention_count);
     } else if (!has_url && (envelope->media_bytes > 0 || envelope->media_hash != NULL)) {
         future_refuse(future, ERR_INVALID, "a media size or hash needs a media URL");
     } else if (envelope->lifetime_s > COLUMBA_LIFETIME_MAX_S) {
@@ -113,7 +110,7 @@ const struct columba_envelope *call_envelope_get(struct columba_future *future,
     *envelope = (struct columba_envelope){
         .reply_to = id_out(&sent->reply_to),
         .lifetime_s = sent->lifetime_s,
-        .mentions = mentions,
+        .mentions = shown->mentions.size > 0 ? mentions : NULL,
         .mention_count = shown->mentions.size / ID_BYTES,
         .mentions_everybody = shown->mentions_everybody,
         .media_bytes = shown->media_bytes,

@@ -156,7 +156,8 @@ static void node_request(struct erase_call *erase, const char *const *words, era
         count++;
     }
     erase->handle = handle;
-    erase->request = columba_admin(future->client, node, words[0], words + 1, count, &call);
+    erase->request =
+        columba_admin(future->client, node, words[0], count > 0 ? words + 1 : NULL, count, &call);
     if (erase->request == NULL) {
         future_refuse(future, ERR_NO_MEMORY, "%s", error_text(ERR_NO_MEMORY));
     } else {
@@ -322,8 +323,7 @@ static const char *order_problem(const struct columba_erase_order *order)
     if (order->with_messages && order->user == NULL) {
         return "with_messages: only for a user";
     }
-    const bool is_cursor =
-        order->cursor != NULL && order->cursor_bytes == sizeof(struct erase_cursor);
+    const bool is_cursor = order->cursor_bytes == sizeof(struct erase_cursor);
     return is_cursor || order->cursor_bytes == 0 ? NULL
                                                  : "cursor: expected that of an earlier erase call";
 }

@@ -29,10 +29,6 @@ static bool import_fits(struct columba_future *future,
                       "an import takes 1 to %u messages at a time", COLUMBA_IMPORT_MAX_ROWS);
         return false;
     }
-    if (messages == NULL) {
-        future_refuse(future, ERR_INVALID, "messages is NULL, but its count is %zu", count);
-        return false;
-    }
     for (size_t i = 0; i < count; i++) {
         bytes += IMPORT_MESSAGE_BYTES + messages[i].body_bytes;
         bytes += messages[i].envelope != NULL ? IMPORT_ENVELOPE_BYTES : 0;
@@ -78,7 +74,8 @@ static void history_import_submit(struct columba_future *future, const char *con
                                   const struct columba_import_message *messages, size_t count)
 {
     struct slice name;
-    if (!call_name(future, "conversation", conversation, &name) ||
+    if (!call_accept(future, list_problem(messages, count, COLUMBA_IMPORT_MAX_ROWS)) ||
+        !call_name(future, "conversation", conversation, &name) ||
         !import_fits(future, messages, count)) {
         return;
     }
@@ -139,14 +136,12 @@ static bool inbox_row(struct columba_future *future, const struct columba_import
 static void inbox_import_submit(struct columba_future *future,
                                 const struct columba_import_inbox *rows, size_t count)
 {
+    if (!call_accept(future, list_problem(rows, count, COLUMBA_IMPORT_MAX_ROWS))) {
+        return;
+    }
     if (count == 0 || count > COLUMBA_IMPORT_MAX_ROWS) {
         future_refuse(future, count == 0 ? ERR_INVALID : ERR_TOO_LARGE,
                       "an import takes 1 to %u inbox rows at a time", COLUMBA_IMPORT_MAX_ROWS);
-        return;
-    }
-    if (rows == NULL) {
-        future_refuse(future, ERR_INVALID, "the inbox rows are NULL, but their count is %zu",
-                      count);
         return;
     }
     struct message_inbox_import_row *out = call_allocate(future, count, sizeof(out[0]));

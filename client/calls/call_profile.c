@@ -166,7 +166,7 @@ static void batch_submit(struct columba_future *future, enum id_kind kind, const
     batch->count = (uint32_t)count;
     future->state = batch;
     for (size_t i = 0; i < count; i++) {
-        const char *name = names != NULL && names[i] != NULL ? names[i] : "";
+        const char *name = names[i] != NULL ? names[i] : "";
         if (!call_user(future, kind == ID_USER ? "user" : "conversation", name, &batch->names[i])) {
             return;
         }
@@ -183,7 +183,8 @@ struct columba_future *columba_profiles(struct columba_client *client, const cha
                                         size_t count, const struct columba_call *call)
 {
     struct columba_future *future = call_begin(client, call, batch_received);
-    if (call_is_begun(future)) {
+    if (call_is_begun(future) &&
+        call_accept(future, list_problem(users, count, COLUMBA_BATCH_MAX))) {
         batch_submit(future, ID_USER, users, count);
     }
     return call_end(future);
@@ -194,7 +195,8 @@ struct columba_future *columba_conversations(struct columba_client *client,
                                              const struct columba_call *call)
 {
     struct columba_future *future = call_begin(client, call, batch_received);
-    if (call_is_begun(future)) {
+    if (call_is_begun(future) &&
+        call_accept(future, list_problem(names, count, COLUMBA_BATCH_MAX))) {
         batch_submit(future, ID_CONVERSATION, names, count);
     }
     return call_end(future);

@@ -122,6 +122,12 @@ static const struct columba_message *message_of(struct columba_future *future,
                : NULL;
 }
 
+/* So that columba_merge accepts a record as it was read. */
+static const void *value_out(struct slice value)
+{
+    return value.size > 0 ? (const void *)value.data : "";
+}
+
 static void record_fill(struct columba_future *future, const struct record *record,
                         struct columba_record *out)
 {
@@ -133,7 +139,7 @@ static void record_fill(struct columba_future *future, const struct record *reco
     struct columba_field *fields = call_allocate(future, count + 1, sizeof(*fields));
     *out = (struct columba_record){.type = (enum columba_record_type)record->type,
                                    .owner = id_out(&record->owner),
-                                   .key = record->key.data,
+                                   .key = value_out(record->key),
                                    .key_bytes = record->key.size,
                                    .fields = fields};
     for (struct reader reader = reader_of(record->fields);
@@ -141,8 +147,8 @@ static void record_fill(struct columba_future *future, const struct record *reco
         const struct record_column *column = record_column_find(record->type, field.column);
         if (column != NULL) {
             fields[out->field_count++] = (struct columba_field){
-                column->name,     field.key.data, field.key.size,     field.value.data,
-                field.value.size, field.stamp,    field.expires_at_ms};
+                column->name,     value_out(field.key), field.key.size,     value_out(field.value),
+                field.value.size, field.stamp,          field.expires_at_ms};
         }
     }
     if (fields != NULL && record->type == RECORD_MESSAGE) {
@@ -282,11 +288,6 @@ struct columba_future *columba_changes(struct columba_client *client,
 
 /* ---- merging ---- */
 
-static bool is_bytes(const void *bytes, size_t size)
-{
-    return (bytes != NULL || size == 0) && size <= WRITE_MAX_BYTES;
-}
-
 /* False: the future has failed. */
 static bool fields_encode(struct columba_future *future, const struct columba_record *record,
                           struct slice *out_bytes)
@@ -297,11 +298,10 @@ static bool fields_encode(struct columba_future *future, const struct columba_re
         const struct columba_field *given = &record->fields[i];
         const struct record_column *column =
             record_column_named((uint8_t)record->type, given->name);
-        if (column == NULL || !is_bytes(given->key, given->key_bytes) ||
-            !is_bytes(given->value, given->value_bytes)) {
-            future_refuse(
-                future, ERR_INVALID,
-                "a field has an unknown name, or a key or value that is NULL or too large");
+        if (column == NULL || given->key_bytes > WRITE_MAX_BYTES ||
+            given->value_bytes > WRITE_MAX_BYTES) {
+            future_refuse(future, ERR_INVALID,
+                          "a field has an unknown name, or a key or value that is too large");
             return false;
         }
         fields[i] = (struct record_field){column->number, given->stamp, given->expires_at_ms,
@@ -328,8 +328,8 @@ static bool record_append(struct columba_future *future, const struct columba_re
     struct record record = {.type = (uint8_t)given->type,
                             .owner = id_in(&given->owner),
                             .key = slice_of(given->key, given->key_bytes)};
-    if (record_type_find(given->type) == NULL || given->fields == NULL || given->field_count == 0 ||
-        !is_bytes(given->key, given->key_bytes)) {
+    if (record_type_find(given->type) == NULL || given->field_count == 0 ||
+        given->key_bytes > WRITE_MAX_BYTES) {
         future_refuse(future, ERR_INVALID,
                       "a record has an unknown type, no fields or an invalid key");
         return false;
@@ -364,8 +364,7 @@ static bool name_append(struct columba_future *future, const struct columba_reco
     uint8_t buffer[PARTITION_NAME_MAX_BYTES];
     struct writer name = writer_of(buffer, sizeof(buffer));
     writer_bytes(&name, slice_of(partition->table, strlen(partition->table) + 1));
-    writer_bytes(&name,
-                 slice_of(partition->key, partition->key == NULL ? 0 : partition->key_bytes));
+    writer_bytes(&name, slice_of(partition->key, partition->key_bytes));
     if (name.failed || !partition_name_is_of(writer_done(&name), &owner)) {
         future_refuse(future, ERR_INVALID,
                       "a row's table and partition key do not match its partition's id");
@@ -390,7 +389,7 @@ static void merge_done(struct part *part, const struct message *answer)
 static void merge_submit(struct columba_future *future, const struct columba_record *records,
                          size_t count)
 {
-    if (records == NULL || count == 0 || count > RECORDS_MAX) {
+    if (count == 0 || count > RECORDS_MAX) {
         future_refuse(future, count > RECORDS_MAX ? ERR_TOO_LARGE : ERR_INVALID,
                       "a merge takes 1 to %u records", RECORDS_MAX);
         return;
@@ -424,7 +423,7 @@ struct columba_future *columba_merge(struct columba_client *client,
                                      const struct columba_call *call)
 {
     struct columba_future *future = call_begin(client, call, merge_done);
-    if (call_is_begun(future)) {
+    if (call_is_begun(future) && call_accept(future, list_problem(records, count, RECORDS_MAX))) {
         merge_submit(future, records, count);
     }
     return call_end(future);

@@ -23,25 +23,12 @@ _Static_assert(COLUMBA_ROW_VALUE_MAX_BYTES == WIDE_VALUE_MAX_BYTES, "… values,
 _Static_assert(COLUMBA_ROW_ELEMENT_MAX_BYTES == WIDE_ELEMENT_MAX_BYTES, "… elements");
 _Static_assert(COLUMBA_ROW_MAX_BYTES == WIDE_ROW_MAX_BYTES, "… and rows");
 
-/* False: refused. */
-static bool length_check(struct columba_future *future, const char *field, const void *pointer,
-                         size_t length, bool allows_empty)
-{
-    if (pointer != NULL && length == 0 && !allows_empty) {
-        future_refuse(future, ERR_INVALID, "`%s` has a length of 0: give its length, or NULL",
-                      field);
-        return false;
-    }
-    return true;
-}
-
 /* ---- where ---- */
 
 /* False: refused. */
-static bool bytes_check(struct columba_future *future, const char *what, const void *data,
-                        size_t size, size_t most)
+static bool bytes_check(struct columba_future *future, const char *what, size_t size, size_t most)
 {
-    if (data == NULL || size == 0) {
+    if (size == 0) {
         future_refuse(future, ERR_INVALID, "the %s is empty: it needs at least 1 byte", what);
         return false;
     }
@@ -60,8 +47,7 @@ static bool partition_id(struct columba_future *future, const char *table, struc
 {
     struct slice name;
     if (!call_name(future, "table", table, &name) ||
-        !bytes_check(future, "partition key", partition.data, partition.size,
-                     COLUMBA_ROW_PARTITION_MAX_BYTES)) {
+        !bytes_check(future, "partition key", partition.size, COLUMBA_ROW_PARTITION_MAX_BYTES)) {
         return false;
     }
     uint8_t buffer[COLUMBA_NAME_MAX_BYTES + 1 + COLUMBA_ROW_PARTITION_MAX_BYTES];
@@ -132,8 +118,6 @@ static bool column_check(struct columba_future *future, const struct columba_row
     const char *problem = NULL;
     if (column->lifetime_s > COLUMBA_LIFETIME_MAX_S) {
         problem = "has a TTL of more than ten years";
-    } else if (column->value == NULL && column->value_bytes > 0) {
-        problem = "has a NULL value with a length";
     } else if ((int)column->rule < 0 || column->rule > COLUMBA_RULE_SET) {
         problem = "has an unknown merge rule";
     } else if (!is_set && column->rule != COLUMBA_RULE_LAST && is_removed) {
@@ -198,10 +182,6 @@ enum columns_use { COLUMNS_PUT, COLUMNS_REMOVED, COLUMNS_HAD, COLUMNS_LACKED };
 static bool columns_take(struct columba_future *future, const struct columba_row_column *given,
                          size_t count, enum columns_use use, struct slice *out_bytes)
 {
-    if (given == NULL && count > 0) {
-        future_refuse(future, ERR_INVALID, "columns is NULL, but its count is %zu", count);
-        return false;
-    }
     struct wide_column *columns = call_allocate(future, count + 1, sizeof(columns[0]));
     for (size_t i = 0; columns != NULL && i < count; i++) {
         const struct columba_row_column *column = &given[i];
@@ -257,7 +237,7 @@ void row_write_done(struct part *part, const struct message *answer)
 
 bool row_key_check(struct columba_future *future, struct slice key)
 {
-    return bytes_check(future, "row key", key.data, key.size, COLUMBA_ROW_KEY_MAX_BYTES);
+    return bytes_check(future, "row key", key.size, COLUMBA_ROW_KEY_MAX_BYTES);
 }
 
 bool row_columns_encode(struct columba_future *future, const struct columba_row_column *columns,
@@ -309,10 +289,6 @@ static bool write_take(struct columba_future *future, const struct columba_row_w
         return false;
     }
     const struct columba_row_write *write = &own;
-    if (is_removal &&
-        !length_check(future, "columns", own.columns, own.column_count, own.allows_empty)) {
-        return false;
-    }
     struct message_wide_write *request =
         row_write_begin(future, write->table, slice_of(write->partition, write->partition_bytes));
     if (request == NULL || !row_key_check(future, slice_of(write->row, write->row_bytes)) ||
@@ -430,10 +406,9 @@ static void page_told(struct part *part, const struct message *answer)
 static bool names_take(struct columba_future *future, const char *const *names, size_t count,
                        struct slice *out_names)
 {
-    if (count > COLUMBA_ROW_NAMES_MAX || (names == NULL && count > 0)) {
-        future_refuse(future, ERR_INVALID, "%zu column names%s", count,
-                      names == NULL ? ", but the array is NULL"
-                                    : ": at most 64 can be requested at once");
+    if (count > COLUMBA_ROW_NAMES_MAX) {
+        future_refuse(future, ERR_INVALID, "%zu column names: at most 64 can be requested at once",
+                      count);
         return false;
     }
     size_t room = count * (1 + COLUMBA_ROW_COLUMN_NAME_MAX_BYTES);
@@ -472,8 +447,7 @@ static bool cursor_take(struct columba_future *future, const struct columba_row_
     if (range->cursor == NULL) {
         return true;
     }
-    if (cursor.size == 0 || cursor.size > COLUMBA_ROW_KEY_MAX_BYTES ||
-        slice_compare(cursor, request->from) < 0 ||
+    if (cursor.size > COLUMBA_ROW_KEY_MAX_BYTES || slice_compare(cursor, request->from) < 0 ||
         (request->to.size > 0 && slice_compare(cursor, request->to) >= 0)) {
         future_refuse(future, ERR_INVALID,
                       "the cursor is outside the range: it belongs to another scan");
@@ -483,12 +457,12 @@ static bool cursor_take(struct columba_future *future, const struct columba_row_
                             : bound_take(future, cursor, true, &request->from);
 }
 
-/* NULL and empty: no bound. False: refused. */
+/* NULL: no bound. False: refused. */
 static bool range_take(struct columba_future *future, const struct columba_row_range *range,
                        struct message_wide_read *request)
 {
-    struct slice from = slice_of(range->from, range->from == NULL ? 0 : range->from_bytes);
-    struct slice to = slice_of(range->to, range->to == NULL ? 0 : range->to_bytes);
+    struct slice from = slice_of(range->from, range->from_bytes);
+    struct slice to = slice_of(range->to, range->to_bytes);
     if (from.size > COLUMBA_ROW_KEY_MAX_BYTES || to.size > COLUMBA_ROW_KEY_MAX_BYTES) {
         future_refuse(future, ERR_TOO_LARGE, "a row's key has at most %d bytes",
                       COLUMBA_ROW_KEY_MAX_BYTES);
@@ -558,16 +532,6 @@ struct columba_future *columba_row_delete_range(struct columba_client *client,
     if (!call_is_begun(future) || !call_arguments(future, given, &range, sizeof(range))) {
         return call_end(future);
     }
-    /* A failed allocation of the caller's must not remove more than was meant. */
-    if ((range.from == NULL && range.from_bytes > 0) || (range.to == NULL && range.to_bytes > 0)) {
-        future_refuse(future, ERR_INVALID, "a bound is NULL, but has a length");
-        return call_end(future);
-    }
-    /* The empty key precedes all others: it may stand for the start, but never for the end. */
-    if (!length_check(future, "from", range.from, range.from_bytes, range.allows_empty) ||
-        !length_check(future, "to", range.to, range.to_bytes, false)) {
-        return call_end(future);
-    }
     struct message *message =
         read_begin(future, range.table, slice_of(range.partition, range.partition_bytes));
     if (message != NULL &&
@@ -599,8 +563,7 @@ struct columba_future *columba_row_get(struct columba_client *client,
     struct slice key = slice_of(read.row, read.row_bytes);
     struct message *message =
         read_begin(future, read.table, slice_of(read.partition, read.partition_bytes));
-    if (message != NULL &&
-        bytes_check(future, "row key", key.data, key.size, COLUMBA_ROW_KEY_MAX_BYTES) &&
+    if (message != NULL && bytes_check(future, "row key", key.size, COLUMBA_ROW_KEY_MAX_BYTES) &&
         bound_take(future, key, false, &message->wide_read.from) &&
         bound_take(future, key, true, &message->wide_read.to) &&
         names_take(future, read.columns, read.column_count, &message->wide_read.names)) {
@@ -617,8 +580,7 @@ struct columba_future *columba_row_scan(struct columba_client *client,
 {
     struct columba_future *future = call_begin(client, call, page_told);
     struct columba_row_range range;
-    if (!call_is_begun(future) || !call_arguments(future, given, &range, sizeof(range)) ||
-        !length_check(future, "to", range.to, range.to_bytes, range.allows_empty)) {
+    if (!call_is_begun(future) || !call_arguments(future, given, &range, sizeof(range))) {
         return call_end(future);
     }
     struct message *message =
@@ -649,10 +611,10 @@ static bool condition_take(struct columba_future *future,
         future_refuse(future, ERR_INVALID, "the condition has an invalid presence value");
         return false;
     }
-    if (!length_check(future, "has", condition->has, condition->has_count,
-                      condition->allows_empty) ||
-        !length_check(future, "lacks", condition->lacks, condition->lacks_count,
-                      condition->allows_empty)) {
+    if (condition->presence == COLUMBA_ROW_EITHER && condition->has == NULL &&
+        condition->lacks == NULL) {
+        future_refuse(future, ERR_INVALID,
+                      "the condition is empty: say what must hold, or write without a condition");
         return false;
     }
     *message = (struct message){.type = MESSAGE_WIDE_CHANGE,

@@ -25,7 +25,8 @@ struct columba_future *row_cursor_read(const struct file_job *job, const struct 
     const struct columba_row_range rows = {.table = cursor->first.table,
                                            .partition = cursor->first.partition,
                                            .partition_bytes = cursor->first.partition_bytes,
-                                           .from = cursor->first.key,
+                                           .from = cursor->first.key_bytes > 0 ? cursor->first.key
+                                                                               : NULL,
                                            .from_bytes = cursor->first.key_bytes,
                                            .to = end,
                                            .to_bytes = sizeof(end),

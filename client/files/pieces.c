@@ -68,7 +68,7 @@ static struct columba_future *row_get(struct columba_client *client, const struc
                                           .partition_bytes = row.partition_bytes,
                                           .row = row.key,
                                           .row_bytes = row.key_bytes,
-                                          .columns = &column,
+                                          .columns = column != NULL ? &column : NULL,
                                           .column_count = column != NULL};
     return columba_row_get(client, &read, call);
 }

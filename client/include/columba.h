@@ -68,6 +68,9 @@
  * A release that changes a struct has a new soname. NULL where something is needed is INVALID as
  * well, never a crash; getters of NULL return NULL, 0 or INVALID.
  *
+ * Lengths. A pointer and its length or count come together: one without the other is INVALID. For
+ * "none" pass NULL. An empty body or value is NULL or "", with a length of 0.
+ *
  * Encryption. With an application key (columba_options_set_key…) bodies are sealed before they
  * leave the process and opened after they come back: XChaCha20-Poly1305 (draft-irtf-cfrg-xchacha),
  * bound to conversation, message id, sender, type, epoch and time, so that a node can neither read
@@ -572,7 +575,7 @@ struct columba_message_column {
     struct columba_id message;
     const char *name; /* 1 to COLUMBA_COLUMN_NAME_MAX_BYTES bytes, as names of users */
     const void *value;
-    size_t value_bytes;              /* at most COLUMBA_COLUMN_MAX_BYTES; 0: remove the column */
+    size_t value_bytes;              /* at most COLUMBA_COLUMN_MAX_BYTES; NULL or "" removes it */
     const struct columba_id *change; /* as in columba_message_edit */
 };
 

@@ -31,10 +31,7 @@ extern "C" {
  * rule. What has to be decided between several writers is put on a condition (columba_row_put_if).
  * Values are stored as they are given: the client's key does not seal them.
  *
- * Keys are bytes; numbers that are to be sorted are written with the highest byte first.
- *
- * Where a forgotten length would remove more or check less, a pointer with a length or count of 0
- * is INVALID. Pass NULL for "none", or set the struct's `allows_empty`. */
+ * Keys are bytes; numbers that are to be sorted are written with the highest byte first. */
 
 /* Names of tables are such as conversations have. */
 #define COLUMBA_ROW_PARTITION_MAX_BYTES 4096
@@ -88,7 +85,6 @@ struct columba_row_write {
      * ones. 0: now, by the nodes' clock, and above all that this client has put or read. Not more
      * than 10 seconds ahead (CLOCK_AHEAD), nor 30 days back (INVALID). */
     uint64_t stamp;
-    bool allows_empty; /* `columns` with a count of 0 is like NULL */
 };
 
 /* Puts columns into a row; those that it does not name stay. All of them are there for readers at
@@ -147,7 +143,8 @@ enum columba_row_presence {
     COLUMBA_ROW_ABSENT   /* it has none */
 };
 
-/* All of it has to hold. Of the columns count rule, name and value. */
+/* All of it has to hold, and it may not be empty (INVALID). Of the columns count rule, name and
+ * value. */
 struct columba_row_condition {
     size_t size; /* 0, or sizeof */
     enum columba_row_presence presence;
@@ -156,7 +153,6 @@ struct columba_row_condition {
     /* It has none of these, whatever their values; of a set, not these elements. */
     const struct columba_row_column *lacks;
     size_t lacks_count;
-    bool allows_empty; /* `has` or `lacks` with a count of 0 is like NULL */
 };
 
 /* Compare-and-set on a row: as columba_row_put, if the row meets the condition. That it does not is
@@ -181,8 +177,7 @@ COLUMBA_API struct columba_future *columba_row_delete_if(
 struct columba_row_range;
 /* Removes the rows of a range, as columba_row_delete does without columns: all that were
  * acknowledged before. What is put meanwhile may stay. Of the range its table, partition and
- * bounds; NULL for both bounds are all rows of the partition. NULL with a length is INVALID, and so
- * is a bound without one.
+ * bounds; NULL for both bounds are all rows of the partition.
  * Not all at once: after an error some may be gone, and the call may be repeated. */
 COLUMBA_API struct columba_future *columba_row_delete_range(struct columba_client *client,
                                                             const struct columba_row_range *range,
@@ -197,8 +192,8 @@ struct columba_row_read {
     size_t partition_bytes;
     const void *row;
     size_t row_bytes;
-    const char *const *columns; /* the names that are wanted */
-    size_t column_count;        /* 0: all */
+    const char *const *columns; /* the names that are wanted; NULL: all */
+    size_t column_count;
     /* At SERIAL, whatever the call's consistency: a change on a condition that was cut off is
      * finished first. */
     bool is_serial;
@@ -221,7 +216,6 @@ struct columba_row_range {
     uint32_t limit; /* 0: COLUMBA_PAGE_MAX_ROWS, which is the most */
     const char *const *columns;
     size_t column_count;
-    bool allows_empty; /* a bound of 0 bytes is like NULL, except for the `to` of a removal */
 };
 
 struct columba_row {

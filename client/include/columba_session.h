@@ -44,7 +44,7 @@ struct columba_session_new {
     size_t size; /* 0, or sizeof */
     const char *user;
     const char *device; /* a name, of one of this user's devices */
-    /* A page's, from an earlier session of this device. None (0 bytes): the nodes know where the
+    /* A page's, from an earlier session of this device. NULL: the nodes know where the
      * device is; one that they do not know is told what comes from now on. */
     const void *cursor;
     size_t cursor_bytes;

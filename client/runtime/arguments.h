@@ -1,10 +1,83 @@
-/* Argument structs begin with `size`, which is 0 or the struct's own size. */
+/*
+ * The check of a program's arguments where they enter the library.
+ *
+ * An argument struct begins with `size`, which is 0 or the struct's own size. A span is a pointer
+ * with its length or count. A program that forgets the length would send, store or check nothing
+ * and be told OK, so a span must have both or neither. The one exception is "" for an empty value.
+ *
+ * tests/unit/client/calls/entrance_cases finds every span in the public headers, so the test
+ * library_entrance fails for one that is missing here.
+ */
 #ifndef COLUMBA_CLIENT_RUNTIME_ARGUMENTS_H
 #define COLUMBA_CLIENT_RUNTIME_ARGUMENTS_H
 
 #include <stddef.h>
 
-/* Copies a program's arguments, a struct of `size` bytes. NULL, or why they are rejected. */
-const char *arguments_take(const void *given, void *out, size_t size);
+#include "columba.h"
+#include "columba_erase.h"
+
+enum span_kind {
+    SPAN_END,      /* of a struct's spans */
+    SPAN_VALUE,    /* bytes that may be "" */
+    SPAN_NONEMPTY, /* a list, a bound or a cursor, for which empty would mean absent */
+    SPAN_STRUCT,   /* one struct, or NULL; it has no length */
+};
+
+struct span_rule {
+    enum span_kind kind;
+    const char *without_length;
+    const char *without_pointer;
+    size_t pointer_offset;
+    size_t length_offset;
+    /* Of each item, if the pointer is to structs that have spans. */
+    const struct span_rule *item_spans;
+    size_t item_bytes;
+    size_t items_max; /* the call rejects a greater count, so those items are not read */
+};
+
+#define SPAN_OF(span_kind, pointer, length)                                                        \
+    .kind = (span_kind),                                                                           \
+    .without_length =                                                                              \
+        "`" #pointer "` is given, but `" #length "` is 0: give its length, or leave it out",       \
+    .without_pointer = "`" #pointer "` is NULL, but `" #length "` is not 0"
+
+/* The structs with spans that calls take directly. */
+#define SPANNED_STRUCTS(X)                                                                         \
+    X(cas_change)                                                                                  \
+    X(conversation_new)                                                                            \
+    X(erase_order)                                                                                 \
+    X(import_message)                                                                              \
+    X(members_change)                                                                              \
+    X(message_column)                                                                              \
+    X(message_edit)                                                                                \
+    X(message_send)                                                                                \
+    X(record)                                                                                      \
+    X(row_changes)                                                                                 \
+    X(row_condition)                                                                               \
+    X(row_range)                                                                                   \
+    X(row_read)                                                                                    \
+    X(row_write)                                                                                   \
+    X(session_new)
+
+#define SPANS_DECLARE(name) extern const struct span_rule name##_spans[];
+SPANNED_STRUCTS(SPANS_DECLARE)
+#define SPANS_SELECT(name) struct columba_##name : name##_spans,
+#define SPANS_OF(pointer) _Generic(*(pointer), SPANNED_STRUCTS(SPANS_SELECT) default : NULL)
+
+/* These return NULL, or a static text that says why the arguments are rejected. */
+const char *span_problem(const struct span_rule *span, const void *pointer, size_t length);
+const char *arguments_copy(const void *given, void *out, size_t size,
+                           const struct span_rule *spans);
+
+/* Copies a program's struct of `size` bytes, and checks it. */
+#define arguments_take(given, out, size) arguments_copy((given), (out), (size), SPANS_OF(out))
+/* Check two parameters of a public function, which the text names. */
+#define value_problem(pointer, bytes)                                                              \
+    span_problem(&(struct span_rule){SPAN_OF(SPAN_VALUE, pointer, bytes)}, (pointer), (bytes))
+#define list_problem(pointer, count, count_max)                                                    \
+    span_problem(&(struct span_rule){SPAN_OF(SPAN_NONEMPTY, pointer, count),                       \
+                                     .item_spans = SPANS_OF(pointer),                              \
+                                     .item_bytes = sizeof(*(pointer)), .items_max = (count_max)},  \
+                 (pointer), (count))
 
 #endif

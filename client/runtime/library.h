@@ -365,8 +365,10 @@ static inline bool call_is_begun(const struct columba_future *future)
 {
     return future != NULL && !future->is_done;
 }
-/* As arguments_take (arguments.h). False, and the future is refused. */
-bool call_arguments(struct columba_future *future, const void *given, void *out, size_t size);
+/* False if there is a problem (arguments.h), and the future is refused. */
+bool call_accept(struct columba_future *future, const char *problem);
+#define call_arguments(future, given, out, size)                                                   \
+    call_accept((future), arguments_take(given, out, size))
 /* False, and the future is refused. */
 bool call_time(struct columba_future *future, uint64_t created_at_ms);
 /* False, and the future is refused, if it is no name. */

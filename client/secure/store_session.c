@@ -71,7 +71,7 @@ struct columba_session *secure_session_begin(struct columba_secure *secure, stru
 {
     const struct columba_session_new open = {.user = secure->device->user,
                                              .device = secure->device->name,
-                                             .cursor = cursor.data,
+                                             .cursor = cursor.size > 0 ? cursor.data : NULL,
                                              .cursor_bytes = cursor.size};
     struct columba_session *session = columba_session_open(secure->client, &open, out_error);
     if (session != NULL && file_texts_again(secure->device) != COLUMBA_OK) {

@@ -497,7 +497,8 @@ static bool session_begin(struct columba_store *store, struct columba_error_info
     cursor_load(store);
     const struct columba_session_new open = {.user = store->user,
                                              .device = store->device,
-                                             .cursor = follower->cursor,
+                                             .cursor = follower->cursor_bytes > 0 ? follower->cursor
+                                                                                  : NULL,
                                              .cursor_bytes = follower->cursor_bytes};
     follower->session =
         store->secure == NULL

@@ -27,7 +27,8 @@ static struct columba_future *erase_start(struct call *call, const void *input)
     const Columba__V1__EraseRequest *request = input;
     struct columba_erase_order order =
         order_of(call, request->subject_case, request->user, request->with_messages);
-    order.cursor = call_keep(call, request->cursor.data, request->cursor.len);
+    const void *cursor = call_keep(call, request->cursor.data, request->cursor.len);
+    order.cursor = request->cursor.len > 0 ? cursor : NULL;
     order.cursor_bytes = request->cursor.len;
     return input_is_valid(call) ? columba_erase(call->client, &order, &call->options.call) : NULL;
 }

@@ -87,6 +87,9 @@ static const struct columba_row_column *columns_read(struct call *call,
                                                      Columba__V1__Column *const *given,
                                                      size_t count)
 {
+    if (count == 0) {
+        return NULL;
+    }
     struct columba_row_column *columns =
         arena_allocate_array(&call->gateway->request_arena, count + 1, sizeof(*columns));
     if (columns == NULL) {
@@ -107,7 +110,7 @@ static const struct columba_row_column *columns_read(struct call *call,
 static struct columba_row_condition condition_read(struct call *call,
                                                    const Columba__V1__Condition *given)
 {
-    struct columba_row_condition condition = {.allows_empty = true};
+    struct columba_row_condition condition = {.size = 0};
     call->is_conditional = given != NULL;
     if (given != NULL) {
         condition.presence = (enum columba_row_presence)given->presence;
@@ -128,8 +131,7 @@ static struct columba_row_write write_of(struct call *call, const char *table,
                                       .partition_bytes = partition.size,
                                       .row = row.data,
                                       .row_bytes = row.size,
-                                      .stamp = (uint64_t)stamp,
-                                      .allows_empty = true};
+                                      .stamp = (uint64_t)stamp};
 }
 
 static struct columba_future *put_start(struct call *call, const void *input)
@@ -201,14 +203,13 @@ static struct columba_future *batch_start(struct call *call, const void *input)
             .action = (enum columba_row_action)given->action,
             .row = row.data,
             .row_bytes = row.size,
-            .columns =
-                given->n_columns == 0 ? NULL : columns_read(call, given->columns, given->n_columns),
+            .columns = columns_read(call, given->columns, given->n_columns),
             .column_count = given->n_columns};
     }
     const struct columba_row_changes batch = {.table = request->table,
                                               .partition = partition.data,
                                               .partition_bytes = partition.size,
-                                              .changes = changes,
+                                              .changes = request->n_changes > 0 ? changes : NULL,
                                               .change_count = request->n_changes,
                                               .stamp = (uint64_t)request->stamp};
     input_require(call, request->stamp >= 0, "stamp: must not be negative");
@@ -232,8 +233,7 @@ static struct columba_row_range range_of(const char *table, struct slice partiti
                                       .from = start.data,
                                       .from_bytes = start.size,
                                       .to = end.data,
-                                      .to_bytes = end.size,
-                                      .allows_empty = true};
+                                      .to_bytes = end.size};
 }
 
 static struct columba_future *delete_range_start(struct call *call, const void *input)
@@ -259,7 +259,8 @@ static struct columba_future *get_start(struct call *call, const void *input)
                                           .partition_bytes = partition.size,
                                           .row = row.data,
                                           .row_bytes = row.size,
-                                          .columns = (const char *const *)request->columns,
+                                          .columns =
+                                              input_names(request->columns, request->n_columns),
                                           .column_count = request->n_columns,
                                           .is_serial = request->serial};
     return columba_row_get(call->client, &read, options_at(call, request->consistency));
@@ -281,7 +282,7 @@ static struct columba_future *scan_start(struct call *call, const void *input)
     range.cursor_bytes = request->cursor.len;
     range.backwards = request->backwards;
     range.limit = request->limit;
-    range.columns = (const char *const *)request->columns;
+    range.columns = input_names(request->columns, request->n_columns);
     range.column_count = request->n_columns;
     return columba_row_scan(call->client, &range, options_at(call, request->consistency));
 }

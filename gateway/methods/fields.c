@@ -16,6 +16,11 @@ void input_require(struct call *call, bool condition, const char *problem)
     }
 }
 
+const char *const *input_names(char *const *names, size_t count)
+{
+    return count > 0 ? (const char *const *)names : NULL;
+}
+
 const char *input_optional(const char *text)
 {
     return *text == '\0' ? NULL : text;

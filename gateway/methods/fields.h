@@ -13,6 +13,8 @@ bool input_is_valid(const struct call *call);
 void input_require(struct call *call, bool condition, const char *problem);
 /* NULL for "". */
 const char *input_optional(const char *text);
+/* NULL for an empty list, as the library wants it. */
+const char *const *input_names(char *const *names, size_t count);
 struct columba_id input_id(struct call *call, const char *field, const char *text);
 /* NULL for "". */
 const struct columba_id *input_optional_id(struct call *call, const char *field, const char *text);

@@ -10,7 +10,7 @@ static struct columba_future *create_start(struct call *call, const void *input)
     const struct columba_conversation_new create = {
         .by = call->options.call.as_user,
         .name = request->conversation,
-        .members = (const char *const *)request->members,
+        .members = input_names(request->members, request->n_members),
         .member_count = request->n_members,
         .kind = (enum columba_kind)request->kind,
         .encryption = (enum columba_encryption)request->encryption,
@@ -54,7 +54,8 @@ static void get_fill(struct call *call, void *output)
 static struct columba_future *batch_start(struct call *call, const void *input)
 {
     const Columba__V1__GetConversationsRequest *request = input;
-    return columba_conversations(call->client, (const char *const *)request->conversations,
+    return columba_conversations(call->client,
+                                 input_names(request->conversations, request->n_conversations),
                                  request->n_conversations, &call->options.call);
 }
 
@@ -128,7 +129,7 @@ static struct columba_members_change change_of(const struct call *call, const ch
     return (struct columba_members_change){
         .by = call->options.call.as_user,
         .conversation = conversation,
-        .members = (const char *const *)members,
+        .members = input_names(members, count),
         .member_count = count,
     };
 }

@@ -36,7 +36,7 @@ static struct columba_envelope envelope_read(struct call *call,
                                              const Columba__V1__SendRequest *request,
                                              struct columba_id mentions[COLUMBA_MENTIONS_MAX])
 {
-    struct columba_envelope envelope = {.mentions = mentions,
+    struct columba_envelope envelope = {.mentions = request->n_mentions > 0 ? mentions : NULL,
                                         .mentions_everybody = request->mentions_everybody,
                                         .lifetime_s = request->ttl_seconds};
     input_require(call, request->n_mentions <= COLUMBA_MENTIONS_MAX, "mentions: at most 64 users");
@@ -57,7 +57,7 @@ static struct columba_future *send_start(struct call *call, const void *input)
     const struct slice body = send_body(call, request);
     struct columba_message_send send = {
         .from = call->claims.user,
-        .body = body.data,
+        .body = body.size > 0 ? body.data : NULL,
         .body_bytes = body.size,
         .type = (uint8_t)request->type,
         .media_url = input_optional(request->media_url),
@@ -93,7 +93,7 @@ static struct columba_future *edit_start(struct call *call, const void *input)
         .from = call->claims.user,
         .conversation = request->conversation,
         .message = input_id(call, "message_id", request->message_id),
-        .body = body.data,
+        .body = body.size > 0 ? body.data : NULL,
         .body_bytes = body.size,
         .change = input_idempotency_key(call, request->idempotency_key),
     };

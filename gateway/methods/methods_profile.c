@@ -21,8 +21,8 @@ static struct columba_future *update_start(struct call *call, const void *input)
 static struct columba_future *get_start(struct call *call, const void *input)
 {
     const Columba__V1__GetProfilesRequest *request = input;
-    return columba_profiles(call->client, (const char *const *)request->users, request->n_users,
-                            &call->options.call);
+    return columba_profiles(call->client, input_names(request->users, request->n_users),
+                            request->n_users, &call->options.call);
 }
 
 static void get_fill(struct call *call, void *output)

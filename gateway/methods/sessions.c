@@ -73,7 +73,7 @@ struct session *sessions_open(struct sessions *sessions, const struct claims *cl
     }
     const struct columba_session_new open = {.user = claims->user,
                                              .device = claims->device,
-                                             .cursor = cursor.data,
+                                             .cursor = cursor.size > 0 ? cursor.data : NULL,
                                              .cursor_bytes = cursor.size};
     struct columba_error_info error;
     *session = (struct session){.key = key_of(claims),

@@ -144,7 +144,7 @@ void chat_create(struct chat *chat, char *name, char *others)
         return;
     }
     const struct columba_conversation_new new = {.name = name,
-                                                 .members = members,
+                                                 .members = count > 0 ? members : NULL,
                                                  .member_count = count,
                                                  .kind = is_direct ? COLUMBA_KIND_DIRECT
                                                                    : COLUMBA_KIND_GROUP,

@@ -19,7 +19,7 @@ static json_t *quiet_request(struct tool *tool, const char *node, const char *co
                              const char *const *arguments, size_t count)
 {
     struct columba_future *future =
-        columba_admin(tool->client, node, command, arguments, count, NULL);
+        columba_admin(tool->client, node, command, count > 0 ? arguments : NULL, count, NULL);
     json_t *response = NULL;
     if (future != NULL && columba_future_wait(future) == COLUMBA_ERROR_OK) {
         response = json_loads(columba_future_json(future), 0, NULL);

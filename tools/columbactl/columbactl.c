@@ -199,9 +199,11 @@ static enum tool_exit ask(struct tool *tool, const struct ctl_command *command, 
         const char *arguments[ARGUMENTS_MAX];
         partition_take(tool, arguments);
         asked =
-            columba_admin(tool->client, node, command->name, arguments, tool->argument_count, NULL);
+            columba_admin(tool->client, node, command->name,
+                          tool->argument_count > 0 ? arguments : NULL, tool->argument_count, NULL);
     } else {
-        asked = columba_admin(tool->client, node, question_of(command), tool->arguments,
+        asked = columba_admin(tool->client, node, question_of(command),
+                              tool->argument_count > 0 ? tool->arguments : NULL,
                               tool->argument_count, NULL);
     }
     bool is_done = tool_wait(tool, asked, "%s", command->name);

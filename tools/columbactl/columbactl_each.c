@@ -22,7 +22,7 @@ static json_t *node_ask(struct tool *tool, const char *node, const char *command
                         const char *const *arguments, size_t count)
 {
     struct columba_future *asked =
-        columba_admin(tool->client, node, command, arguments, count, NULL);
+        columba_admin(tool->client, node, command, count > 0 ? arguments : NULL, count, NULL);
     json_t *answer = NULL;
     if (tool_wait(tool, asked, "%s on %s", command, node ? node : "a node")) {
         answer = json_loads(columba_future_json(asked), 0, NULL);

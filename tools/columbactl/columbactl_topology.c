@@ -501,8 +501,9 @@ static struct columba_future *change_ask(struct tool *tool, const char *node)
         arguments = &meant;
         count = 1;
     }
-    struct columba_future *asked = columba_admin(tool->client, gatherer != NULL ? gatherer : node,
-                                                 tool->command, arguments, count, NULL);
+    struct columba_future *asked =
+        columba_admin(tool->client, gatherer != NULL ? gatherer : node, tool->command,
+                      count > 0 ? arguments : NULL, count, NULL);
     if (asked != NULL) {
         (void)columba_future_wait(asked);
     }

@@ -10,7 +10,7 @@
 static json_t *node_ask(struct tool *tool, const char *node, const char *const *words, size_t count)
 {
     struct columba_future *future =
-        columba_admin(tool->client, node, words[0], words + 1, count - 1, NULL);
+        columba_admin(tool->client, node, words[0], count > 1 ? words + 1 : NULL, count - 1, NULL);
     const bool is_done = tool_wait(tool, future, "%s", node != NULL ? node : "sweeping");
     json_t *response = is_done ? json_loads(columba_future_json(future), 0, NULL) : NULL;
     if (is_done && response == NULL) {

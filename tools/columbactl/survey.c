@@ -27,8 +27,8 @@ static json_t *request(struct tool *tool, const char *node, const char *command,
                        const char *argument, const char *key)
 {
     json_t *response = NULL;
-    struct columba_future *future =
-        columba_admin(tool->client, node, command, &argument, argument != NULL, NULL);
+    struct columba_future *future = columba_admin(
+        tool->client, node, command, argument != NULL ? &argument : NULL, argument != NULL, NULL);
     if (tool_wait(tool, future, "%s", command)) {
         response = json_loads(columba_future_json(future), 0, NULL);
         if (json_array_size(json_object_get(response, key)) == 0) {

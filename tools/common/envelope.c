@@ -85,7 +85,7 @@ static const char *read_mentions(const json_t *value, struct envelope_read *read
             read->mentions[count++] = read->mentions[i];
         }
     }
-    read->envelope.mentions = read->mentions;
+    read->envelope.mentions = count > 0 ? read->mentions : NULL;
     read->envelope.mention_count = count;
     return NULL;
 }

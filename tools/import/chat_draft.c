@@ -30,8 +30,8 @@ static const char *copy_text(struct copier *copier, const char *text)
 static const struct columba_envelope *copy_envelope(struct copier *copier,
                                                     struct columba_envelope envelope)
 {
-    envelope.mentions = copy_bytes(copier, envelope.mentions,
-                                   envelope.mention_count * sizeof(envelope.mentions[0]));
+    const size_t bytes = envelope.mention_count * sizeof(envelope.mentions[0]);
+    envelope.mentions = bytes > 0 ? copy_bytes(copier, envelope.mentions, bytes) : NULL;
     if (envelope.media_hash) {
         envelope.media_hash = copy_bytes(copier, envelope.media_hash, COLUMBA_MEDIA_HASH_BYTES);
     }

@@ -28,9 +28,7 @@ static const char *change_problem(const struct columba_row_change *change)
     if (actions[change->action].has_columns) {
         return change->column_count == 0 ? "needs at least one column" : NULL;
     }
-    return change->columns != NULL || change->column_count > 0
-               ? "deletes the whole row: give no columns"
-               : NULL;
+    return change->column_count > 0 ? "deletes the whole row: give no columns" : NULL;
 }
 
 /* The key is a view of the caller's. False: the future has failed. */
@@ -83,7 +81,7 @@ static bool rows_encode(struct columba_future *future, struct wide_batch_row *ro
 static bool changes_encode(struct columba_future *future, const struct columba_row_changes *batch,
                            struct slice *out_rows)
 {
-    if (batch->changes == NULL || batch->change_count == 0) {
+    if (batch->change_count == 0) {
         future_refuse(future, ERR_INVALID, "the batch is empty: it needs at least one change");
         return false;
     }

@@ -335,7 +335,8 @@ struct columba_future *columba_partition_name(struct columba_client *client, con
     struct columba_future *future = call_begin(client, call, rows_probed);
     struct slice checked;
     struct message_wide_write *write =
-        call_is_begun(future) && table_check(future, table, &checked)
+        call_is_begun(future) && call_accept(future, value_problem(key, key_bytes)) &&
+                table_check(future, table, &checked)
             ? row_write_begin(future, table, slice_of(key, key_bytes))
             : NULL;
     if (write != NULL) {

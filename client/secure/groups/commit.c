@@ -110,8 +110,8 @@ static void info_written(struct device *device, struct slice info)
     device->info = info;
     columns[0] = (struct columba_row_column){
         .name = "by", .value = device->user, .value_bytes = strlen(device->user)};
-    columns[1] =
-        (struct columba_row_column){.name = "info", .value = info.data, .value_bytes = info.size};
+    columns[1] = (struct columba_row_column){
+        .name = "info", .value = info.size > 0 ? info.data : NULL, .value_bytes = info.size};
     columns[2] = (struct columba_row_column){.name = "welcome",
                                              .value = welcome.data,
                                              .value_bytes = welcome.size,

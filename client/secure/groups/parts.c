@@ -86,7 +86,7 @@ static struct ask part_put(struct device *device, size_t index)
     }
     *column = (struct columba_row_column){
         .name = "data",
-        .value = part.data,
+        .value = part.size > 0 ? part.data : NULL,
         .value_bytes = part.size,
         .lifetime_s = device->parts.kind == PARTS_WELCOME ? WELCOME_LIFETIME_S : 0};
     return (struct ask){.type = ASK_PUT,

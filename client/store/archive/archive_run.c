@@ -154,12 +154,14 @@ struct columba_future *run_put(struct archive *archive, const char *table, struc
 {
     size_t first =
         value.size < COLUMBA_ROW_VALUE_MAX_BYTES ? value.size : COLUMBA_ROW_VALUE_MAX_BYTES;
-    const struct columba_row_column columns[] = {
-        {.name = "1", .value = value.data, .value_bytes = first, .lifetime_s = lifetime_s},
-        {.name = "2",
-         .value = value.data + first,
-         .value_bytes = value.size - first,
-         .lifetime_s = lifetime_s}};
+    const struct columba_row_column columns[] = {{.name = "1",
+                                                  .value = first > 0 ? value.data : NULL,
+                                                  .value_bytes = first,
+                                                  .lifetime_s = lifetime_s},
+                                                 {.name = "2",
+                                                  .value = value.data + first,
+                                                  .value_bytes = value.size - first,
+                                                  .lifetime_s = lifetime_s}};
     struct columba_row_write write = run_write(archive, table, row);
     write.columns = columns;
     write.column_count = first < value.size ? 2 : 1;

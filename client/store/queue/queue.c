@@ -357,9 +357,6 @@ static enum columba_error_code change_make(struct columba_store *store, uint64_t
     if (!is_writable(store, &code)) {
         return code;
     }
-    if (value.data == NULL && value.size > 0) {
-        return call_over(store, ERR_INVALID, "the body is NULL, but has a length");
-    }
     if (value.size > most_bytes) {
         return call_over(store, ERR_TOO_LARGE, "it is too long");
     }
@@ -380,6 +377,11 @@ static enum columba_error_code change_make(struct columba_store *store, uint64_t
 enum columba_error_code columba_store_edit(struct columba_store *store, uint64_t number,
                                            const void *body, size_t body_bytes)
 {
+    enum columba_error_code code;
+    const char *problem = value_problem(body, body_bytes);
+    if (problem != NULL) {
+        return is_writable(store, &code) ? call_over(store, ERR_INVALID, problem) : code;
+    }
     return change_make(store, number, CHANGE_EDIT, slice_of(body, body_bytes),
                        COLUMBA_BODY_MAX_BYTES);
 }

@@ -193,15 +193,16 @@ static struct columba_future *edit_send(struct sender *sender, const struct chan
     struct columba_envelope envelope = *shown->envelope;
     envelope.reply_to = (struct columba_id){{0}};
     envelope.lifetime_s = 0;
-    const struct columba_message_edit edit = {.from = sender->store->user,
-                                              .conversation = target->conversation,
-                                              .message = target->message,
-                                              .change = &target->change,
-                                              .type = shown->type,
-                                              .media_url = shown->media_url,
-                                              .envelope = &envelope,
-                                              .body = sender->change.value.data,
-                                              .body_bytes = sender->change.value.size};
+    const struct columba_message_edit edit = {
+        .from = sender->store->user,
+        .conversation = target->conversation,
+        .message = target->message,
+        .change = &target->change,
+        .type = shown->type,
+        .media_url = shown->media_url,
+        .envelope = &envelope,
+        .body = sender->change.value.size > 0 ? sender->change.value.data : NULL,
+        .body_bytes = sender->change.value.size};
     return target->way == WAY_SEALED ? columba_secure_edit(sender->store->secure, &edit, NULL)
                                      : columba_edit(sender->store->client, &edit, NULL);
 }

@@ -42,7 +42,7 @@ static const char *text_keep(struct conversation *conversation, struct slice tex
 static void create_call(struct conversation *conversation, const char *const *members, size_t count)
 {
     const struct columba_conversation_new create = {.name = conversation->name,
-                                                    .members = members,
+                                                    .members = count > 0 ? members : NULL,
                                                     .member_count = count,
                                                     .kind = conversation->kind,
                                                     .created_at_ms = conversation->created_at_ms};

@@ -140,7 +140,8 @@ static void file_send(struct player *player)
     const struct columba_message_send send = {.from = player->name,
                                               .to = ROOM,
                                               .media_url = all->files[player->file].url,
-                                              .message = &player->holder->message};
+                                              .message = &player->holder->message,
+                                              .move_after_ms = COLUMBA_MOVE_NEVER};
     await(player, columba_send(client, &send, NULL), holder_acknowledged);
 }
 

@@ -61,7 +61,7 @@ static bool create(struct tool *tool, const char *name, const char *const *membe
 {
     const struct columba_conversation_new request = {.size = sizeof(request),
                                                      .name = name,
-                                                     .members = members,
+                                                     .members = member_count > 0 ? members : NULL,
                                                      .member_count = member_count,
                                                      .by = settings->by,
                                                      .encryption =

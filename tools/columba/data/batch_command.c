@@ -102,12 +102,12 @@ static bool change_take(struct batch *batch, size_t first, size_t end)
                                    ROW_KEY_ROW, &owned->row)) {
         return false;
     }
-    *change =
-        (struct columba_row_change){.action = verb->action,
-                                    .row = owned->row.data,
-                                    .row_bytes = owned->row.size,
-                                    .columns = verb->has_columns ? owned->columns.columns : NULL,
-                                    .column_count = owned->columns.count};
+    *change = (struct columba_row_change){
+        .action = verb->action,
+        .row = owned->row.data,
+        .row_bytes = owned->row.size,
+        .columns = owned->columns.count > 0 ? owned->columns.columns : NULL,
+        .column_count = owned->columns.count};
     const struct columba_row_write removal = {.table = partition.table,
                                               .partition = partition.partition,
                                               .partition_bytes = partition.partition_bytes,
@@ -142,7 +142,7 @@ static enum tool_exit batch_write(const struct batch *batch, uint64_t stamp)
     const struct columba_row_changes changes = {.table = tool->arguments[0],
                                                 .partition = batch->partition.data,
                                                 .partition_bytes = batch->partition.size,
-                                                .changes = batch->changes,
+                                                .changes = batch->count > 0 ? batch->changes : NULL,
                                                 .change_count = batch->count,
                                                 .stamp = stamp};
     struct columba_future *future = columba_row_batch(tool->client, &changes, NULL);

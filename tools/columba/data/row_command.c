@@ -176,11 +176,10 @@ static enum tool_exit row_write_if(const struct row_tool *row,
             .presence = options->if_present  ? COLUMBA_ROW_PRESENT
                         : options->if_absent ? COLUMBA_ROW_ABSENT
                                              : COLUMBA_ROW_EITHER,
-            .has = has.columns,
+            .has = has.count > 0 ? has.columns : NULL,
             .has_count = has.count,
-            .lacks = lacks.columns,
-            .lacks_count = lacks.count,
-            .allows_empty = true};
+            .lacks = lacks.count > 0 ? lacks.columns : NULL,
+            .lacks_count = lacks.count};
         result = row_changed(row, (is_put ? columba_row_put_if : columba_row_delete_if)(
                                       row->tool->client, write, &condition, NULL));
     }
@@ -212,12 +211,12 @@ static enum tool_exit row_write(struct row_tool *row, bool is_put)
                                                 .partition_bytes = row->partition.size,
                                                 .row = row->row.data,
                                                 .row_bytes = row->row.size,
-                                                .columns = columns.columns,
+                                                .columns =
+                                                    columns.count > 0 ? columns.columns : NULL,
                                                 .column_count = columns.count,
                                                 .replaces = row->options->replaces != 0,
                                                 .for_good = row->options->for_good != 0,
-                                                .stamp = stamp,
-                                                .allows_empty = true};
+                                                .stamp = stamp};
         if (has_condition(row->options)) {
             result = row_write_if(row, &write, is_put);
         } else if (is_put || row_removal_check(row->tool, &write, true)) {
@@ -257,7 +256,6 @@ static enum tool_exit range_delete(struct row_tool *row)
         range.from_bytes = from.size;
         range.to = to.data;
         range.to_bytes = to.size;
-        range.allows_empty = true;
         struct columba_future *future = columba_row_delete_range(row->tool->client, &range, NULL);
         bool is_done =
             tool_wait(row->tool, future, "removing rows in %s %s", row->table, row->partition_text);
@@ -290,7 +288,8 @@ static enum tool_exit row_get(struct row_tool *row)
                                           .partition_bytes = row->partition.size,
                                           .row = row->row.data,
                                           .row_bytes = row->row.size,
-                                          .columns = tool->arguments + 4,
+                                          .columns =
+                                              tool->argument_count > 4 ? tool->arguments + 4 : NULL,
                                           .column_count = tool->argument_count - 4,
                                           .is_serial = row->options->is_serial != 0};
     struct columba_future *future = columba_row_get(tool->client, &read, NULL);
@@ -400,19 +399,19 @@ static enum tool_exit row_scan(struct row_tool *row)
         (!options->cursor_hex || row_bytes_take(&in_hex, options->cursor_hex, &cursor)) &&
         (!options->limit ||
          tool_number(row->tool, "--limit", options->limit, 1, INT64_MAX, &scan.limit))) {
-        scan.range = (struct columba_row_range){.table = row->table,
-                                                .partition = row->partition.data,
-                                                .partition_bytes = row->partition.size,
-                                                .from = from.data,
-                                                .from_bytes = from.size,
-                                                .to = to.data,
-                                                .to_bytes = to.size,
-                                                .allows_empty = true,
-                                                .cursor = cursor.data,
-                                                .cursor_bytes = cursor.size,
-                                                .backwards = options->is_backwards != 0,
-                                                .columns = row->tool->arguments + 3,
-                                                .column_count = row->tool->argument_count - 3};
+        scan.range = (struct columba_row_range){
+            .table = row->table,
+            .partition = row->partition.data,
+            .partition_bytes = row->partition.size,
+            .from = from.data,
+            .from_bytes = from.size,
+            .to = to.data,
+            .to_bytes = to.size,
+            .cursor = cursor.data,
+            .cursor_bytes = cursor.size,
+            .backwards = options->is_backwards != 0,
+            .columns = row->tool->argument_count > 3 ? row->tool->arguments + 3 : NULL,
+            .column_count = row->tool->argument_count - 3};
         result = scan_read(row, &scan) ? TOOL_DONE : TOOL_FAILED;
         if (result == TOOL_DONE) {
             scan_print(row, &scan);

@@ -104,7 +104,7 @@ bool row_input_take(const struct row_given *given, struct row_columns *columns)
     if (!given->input) {
         return true;
     }
-    struct row_bytes value = {malloc(COLUMBA_ROW_VALUE_MAX_BYTES + 1), 0};
+    struct row_bytes value = {calloc(1, COLUMBA_ROW_VALUE_MAX_BYTES + 1), 0};
     if (!is_allocated(given, value.data)) {
         return false;
     }

@@ -46,8 +46,10 @@ static void left_out_warn(struct tool *tool, struct columba_secure *secure,
 
 static bool line_send(struct talk *talk, size_t bytes)
 {
-    const struct columba_message_send send = {
-        .size = sizeof(send), .to = talk->conversation, .body = talk->line, .body_bytes = bytes};
+    const struct columba_message_send send = {.size = sizeof(send),
+                                              .to = talk->conversation,
+                                              .body = bytes > 0 ? talk->line : NULL,
+                                              .body_bytes = bytes};
     struct columba_future *sent = columba_secure_send(talk->secure, &send, NULL);
     bool is_sent = tool_wait(talk->tool, sent, "sending to %s", talk->conversation);
     if (is_sent) {

@@ -238,7 +238,7 @@ static void create_conversation(struct import *import, size_t number, const char
         .size = sizeof(create),
         .fields = conversation->settings.source ? fields : NULL,
         .name = conversation->name,
-        .members = names,
+        .members = count > 0 ? names : NULL,
         .member_count = count,
         .kind = conversation->settings.kind,
         .created_at_ms = created_at(conversation),

@@ -100,7 +100,8 @@ static bool device_begin(struct live_device *device)
     struct columba_error_info error;
     const struct columba_session_new open = {.user = device->user,
                                              .device = devices->name,
-                                             .cursor = device->cursor,
+                                             .cursor =
+                                                 device->cursor_bytes > 0 ? device->cursor : NULL,
                                              .cursor_bytes = device->cursor_bytes};
     device->session = columba_session_open(
         clients_of_device(&devices->clients, (size_t)(device - devices->all)), &open, &error);

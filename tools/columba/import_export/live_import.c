@@ -246,10 +246,11 @@ static void conversation_create(struct live *live, struct chat_conversation *con
     }
     /* With a date it is an import, which brings back nobody who was removed. */
     const uint64_t created_at_ms = live->options.admits_senders ? 0 : (uint64_t)time(NULL) * 1000;
-    const struct columba_conversation_new create = {.name = conversation->name,
-                                                    .members = names,
-                                                    .member_count = conversation->member_count,
-                                                    .created_at_ms = created_at_ms};
+    const struct columba_conversation_new create = {
+        .name = conversation->name,
+        .members = conversation->member_count > 0 ? names : NULL,
+        .member_count = conversation->member_count,
+        .created_at_ms = created_at_ms};
     if (!names ||
         !flight_submit(&live->flight, columba_conversation_create(client_of(live), &create, NULL),
                        0, created, live)) {

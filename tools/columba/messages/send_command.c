@@ -76,7 +76,7 @@ static enum tool_exit send_text(struct tool *tool, struct send_options *options,
                                               .from = options->from,
                                               .to = options->to_user ? NULL : options->to,
                                               .to_user = options->to_user,
-                                              .body = body.data,
+                                              .body = body.size > 0 ? body.data : NULL,
                                               .body_bytes = body.size,
                                               .type = options->type,
                                               .media_url = options->media_url,
@@ -142,7 +142,7 @@ static enum tool_exit envelope_make(struct tool *tool, struct send_options *opti
         mentions[i] = columba_user_id(options->mentions[i]);
         envelope->mention_count++;
     }
-    envelope->mentions = mentions;
+    envelope->mentions = envelope->mention_count > 0 ? mentions : NULL;
     envelope->mentions_everybody = options->mentions_everybody != 0;
     return TOOL_DONE;
 }

@@ -169,8 +169,10 @@ void row_file_decode(struct slice record, struct file_row *out_row)
         const struct slice name = reader_sized(&reader);
         const struct slice value = reader_sized(&reader);
         COLUMBA_ASSERT(!reader.failed && out_row->column_count < CSV_FIELDS_MAX);
-        out_row->columns[out_row->column_count] = (struct columba_row_column){
-            .name = (const char *)name.data, .value = value.data, .value_bytes = value.size};
+        out_row->columns[out_row->column_count] =
+            (struct columba_row_column){.name = (const char *)name.data,
+                                        .value = value.size > 0 ? value.data : NULL,
+                                        .value_bytes = value.size};
         out_row->column_count++;
     }
 }

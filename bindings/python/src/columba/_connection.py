@@ -65,7 +65,8 @@ def envelope(reply_to: UUID | None, mentions: Iterable[str], ttl: int | None) ->
         raise ValueError("reply_to is the zero id of a queued message: use Device.reply(message)")
     ids = [lib.columba_user_id(c_string(user)) for user in names(mentions)]
     return struct("envelope", reply_to=c_id(reply_to)[0] if reply_to else None, lifetime_s=ttl,
-                  mentions=ffi.new("struct columba_id[]", ids), mention_count=len(ids))
+                  mentions=ffi.new("struct columba_id[]", ids) if ids else None,
+                  mention_count=len(ids))
 
 
 class Connection(Resource):

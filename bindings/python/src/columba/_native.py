@@ -160,7 +160,7 @@ def struct(kind: str, /, **fields: Any) -> CData:
             value = ffi.from_buffer(value)
         elif isinstance(value, list):
             referenced.append([c_string(each) for each in value])
-            value = ffi.new("char *[]", referenced[-1])
+            value = ffi.new("char *[]", referenced[-1]) if value else ffi.NULL
         referenced.append(value)
         try:
             setattr(result, name.removesuffix("_"), value)

@@ -104,6 +104,8 @@ def c_columns(columns: Columns) -> tuple[CData, int]:
         owners.append(struct("row_column", name=each.name, rule=c_enum("RULE", each.rule),
                              value=c_bytes(each.value, f"column {each.name!r}"),
                              lifetime_s=each.ttl))
+    if not owners:
+        return ffi.NULL, 0
     array = ffi.new("struct columba_row_column[]", [each[0] for each in owners])
     return ffi.gc(array, owners.append), len(owners)  # keeps them alive, as in struct()
 
@@ -115,8 +117,7 @@ def selected(columns: Selection) -> list[Column]:
 def c_write(table: str, partition: Data, row: Data, columns: Columns, **fields: object) -> CData:
     array, count = c_columns(columns)
     return struct("row_write", table=table, partition=c_bytes(partition, "a partition key"),
-                  row=c_bytes(row, "a row key"), columns=array, column_count=count,
-                  allows_empty=True, **fields)
+                  row=c_bytes(row, "a row key"), columns=array, column_count=count, **fields)
 
 
 def to_delete(columns: Selection | None) -> list[Column]:
@@ -138,23 +139,41 @@ def c_change(change: Put | Delete) -> CData:
         raise TypeError(f"expected a columba.Put or columba.Delete, not {type(change).__name__}")
     array, count = c_columns(columns)
     return struct("row_change", action=c_enum("ROW_ACTION", action),
-                  row=c_bytes(change.row, "a row key"), columns=array if count else None,
-                  column_count=count)
+                  row=c_bytes(change.row, "a row key"), columns=array, column_count=count)
+
+
+def check_given(what: str, given: object, count: int) -> None:
+    """Only the default, (), stands for "none": a list that came out empty is a mistake."""
+    if count == 0 and given != ():
+        raise ValueError(f"{what} is empty: omit it, or give at least one column")
+
+
+def to_read(columns: Iterable[str]) -> list[str]:
+    wanted = listed(columns)
+    check_given("columns", columns, len(wanted))
+    return wanted
+
+
+def c_bound(bound: Data | None, what: str) -> bytes | None:
+    if bound is not None and not c_bytes(bound, what):
+        raise ValueError(f"{what} is empty: omit it for the partition's {what}")
+    return None if bound is None else c_bytes(bound, what)
 
 
 def c_condition(exists: bool | None, has: Columns, lacks: Selection) -> CData:
     had, has_count = c_columns(has)
     lacked, lacks_count = c_columns(selected(lacks))
+    check_given("has", has, has_count)
+    check_given("lacks", lacks, lacks_count)
     presence = "either" if exists is None else "present" if exists else "absent"
     return struct("row_condition", presence=c_enum("ROW", presence), has=had, has_count=has_count,
-                  lacks=lacked, lacks_count=lacks_count, allows_empty=True)
+                  lacks=lacked, lacks_count=lacks_count)
 
 
 def c_range(table: str, partition: Data, start: Data | None, end: Data | None,
             **fields: object) -> CData:
     return struct("row_range", table=table, partition=c_bytes(partition, "a partition key"),
-                  from_=None if start is None else c_bytes(start, "start"),
-                  to=None if end is None else c_bytes(end, "end"), allows_empty=True, **fields)
+                  from_=c_bound(start, "start"), to=c_bound(end, "end"), **fields)
 
 
 def to_column(c: CData) -> StoredColumn:
@@ -243,15 +262,13 @@ class Rows(Connection):
     async def delete_rows(self, table: str, partition: Data, *, start: Data | None = None,
                           end: Data | None = None) -> None:
         """delete_row for each row from `start` to before `end`, but not all at once."""
-        if end is not None and not c_bytes(end, "end"):
-            raise ValueError("end is empty: omit it to delete up to the partition's end")
         await self._request(lib.columba_row_delete_range, c_range(table, partition, start, end))
 
     @operation
     async def get_row(self, table: str, partition: Data, row: Data, *,
                       columns: Iterable[str] = (), serial: bool = False) -> Row | None:
         """Reads a row. `serial` first completes any conditional write that was interrupted."""
-        wanted = listed(columns)
+        wanted = to_read(columns)
         read = struct("row_read", table=table, partition=c_bytes(partition, "a partition key"),
                       row=c_bytes(row, "a row key"), columns=wanted, column_count=len(wanted),
                       is_serial=serial)
@@ -262,7 +279,7 @@ class Rows(Connection):
                         end: Data | None = None, columns: Iterable[str] = (),
                         backwards: bool = False, limit: int | None = None) -> AsyncIterator[Row]:
         """Iterates over the rows from `start` to before `end`, by their keys' bytes."""
-        wanted, cursor = listed(columns), None
+        wanted, cursor = to_read(columns), None
         while limit != 0 and cursor != b"":
             rows, cursor = await self._fetch(copy_page, lib.columba_row_scan, c_range(
                 table, partition, start, end, cursor=cursor, backwards=backwards, columns=wanted,

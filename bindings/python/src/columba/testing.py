@@ -16,6 +16,7 @@ import pytest
 
 from . import Client, Device
 
+KEYSPACE = "chat"  # a new cluster's default one, whatever COLUMBA_KEYSPACE says
 TIMEOUT = 60  # test machines are often overloaded
 
 
@@ -84,7 +85,7 @@ class Cluster:
     def client(self, user: str | None = None) -> Client:
         """A client that may act as any user. It is closed with the cluster."""
         return self._cleanup.enter_context(Client(
-            user, contacts=self.contacts, identity_file=self.identity_file, keyspace="",
+            user, contacts=self.contacts, identity_file=self.identity_file, keyspace=KEYSPACE,
             timeout=TIMEOUT))
 
     def token(self, user: str) -> str:
@@ -96,7 +97,7 @@ class Cluster:
         """A new encrypted device, signed up and connected. It is closed with the cluster."""
         device = self._cleanup.enter_context(Device(
             user, tempfile.mkdtemp(dir=self.folder), name=name, token=self.token(user),
-            contacts=self.contacts, keyspace="", timeout=TIMEOUT))
+            contacts=self.contacts, keyspace=KEYSPACE, timeout=TIMEOUT))
         device.connect()
         return device
 
