@@ -39,12 +39,15 @@ enum change_kind {
 #undef X
 };
 
-/* Of a deletion or a hiding. With neither of the last two, moderators cannot delete an end-to-end
- * encrypted message, and others can. */
+/* With neither ONLY_PLAIN nor ENCRYPTED_TOO, moderators cannot delete an end-to-end encrypted
+ * message, and others can. */
 enum change_flag {
     CHANGE_AS_MODERATOR = 1, /* by a backend: the actor need not be a member */
     CHANGE_ONLY_PLAIN = 2,   /* it is unsigned, so devices would keep an encrypted message */
     CHANGE_ENCRYPTED_TOO = 4,
+    /* An edit that lacks the parts which it was to keep, because its client did not find the
+     * message. The node only says why, and never stores it. */
+    CHANGE_INCOMPLETE = 8,
 };
 
 /* In place of the sender's name in the tombstone of an erased message. */

@@ -222,34 +222,73 @@ static bool edit_seal(struct columba_future *future, struct message_change *requ
                              &content, &request->content);
 }
 
-/* With a key, only what the key authenticates: the edit would vouch for whatever a node made up. */
-static bool is_trusted(const struct columba_future *future, const struct columba_message *old)
+static bool keeps_something(const struct change_state *state, const struct columba_message *old)
 {
-    return old->problem == COLUMBA_ERROR_OK && !old->is_deleted &&
-           (future->client->key == NULL || old->is_encrypted);
+    return (state->keeps_type && old->type != COLUMBA_TYPE_TEXT) ||
+           (state->keeps_medium && old->media_url[0] != '\0') ||
+           (state->keeps_mentions &&
+            (old->envelope->mention_count > 0 || old->envelope->mentions_everybody));
 }
 
-/* Where the message is not found, the node that gets the edit says why. */
+/* Why the edit cannot keep what it does not give, or OK. With a key, it keeps only what the key
+ * authenticates: the edit would vouch for whatever a node made up. */
+static enum columba_error keeping_problem(const struct columba_future *future,
+                                          const struct message_history_row *row,
+                                          const struct columba_message *old)
+{
+    const bool is_authentic =
+        old->problem == COLUMBA_ERROR_OK && (future->client->key == NULL || old->is_encrypted);
+    if (is_authentic) {
+        return COLUMBA_OK;
+    }
+    if (old->problem != COLUMBA_ERROR_OK && old->problem != COLUMBA_ERROR_WRONG_KEY) {
+        return (enum columba_error)old->problem;
+    }
+    const bool lacks_edit = row->edited.size > 0 && old->edit_number == 0;
+    return lacks_edit || keeps_something(future->state, old) ? ERR_WRONG_KEY : COLUMBA_OK;
+}
+
+static void edit_submit(struct columba_future *future, const struct columba_message *old)
+{
+    struct message_change *request = &((struct change_state *)future->state)->request;
+    if (edit_seal(future, request, old)) {
+        future->step = call_done_plain;
+        request_submit(future, request);
+    }
+}
+
 static void original_read(struct part *part, const struct message *answer)
 {
     struct columba_future *future = part->future;
     struct message_change *request = &((struct change_state *)future->state)->request;
-    struct columba_message old = {.problem = COLUMBA_ERROR_UNKNOWN_MESSAGE};
+    struct columba_message old;
     if (!call_part_ok(part)) {
         return;
     }
     const struct message_history *page = &answer->history;
-    if (page->row_count > 0 && id_equal(&page->rows[0].message, &request->message) &&
-        !call_message_fill(future, &request->conversation, &page->rows[0], &old)) {
+    if (page->row_count == 0 || !id_equal(&page->rows[0].message, &request->message) ||
+        page->rows[0].is_deleted) {
+        request->flags |= CHANGE_INCOMPLETE; /* the node says why the message is not there */
+        edit_submit(future, NULL);
         return;
     }
+    if (!call_message_fill(future, &request->conversation, &page->rows[0], &old)) {
+        return;
+    }
+    const enum columba_error problem = keeping_problem(future, &page->rows[0], &old);
     if (old.type == COLUMBA_TYPE_SECURE) {
         future_refuse(future, ERR_NOT_ALLOWED,
                       "the message is end-to-end encrypted and this edit is not: use columba "
                       "secure edit, or columba_secure_edit");
-    } else if (edit_seal(future, request, is_trusted(future, &old) ? &old : NULL)) {
-        future->step = call_done_plain;
-        request_submit(future, request);
+    } else if (problem != COLUMBA_OK) {
+        future_refuse(future, problem,
+                      "the edit cannot keep the message's type, media and mentions, so give all "
+                      "three: %s",
+                      old.problem != COLUMBA_ERROR_OK
+                          ? old.problem_text
+                          : "the message is not encrypted with the key");
+    } else {
+        edit_submit(future, &old);
     }
 }
 

@@ -519,7 +519,9 @@ struct columba_message_edit {
  * else sent it), MESSAGE_DELETED, UNKNOWN_CONVERSATION, NOT_A_MEMBER, TOO_LARGE, CLOCK_AHEAD,
  * WRONG_SENDER (the change's id was made for somebody else), ID_CONFLICT (it names another change),
  * NOT_ALLOWED (only admins send there, or the message is end-to-end encrypted), INVALID, and those
- * of any call. Unless type, media_url and envelope are all given, the message is read first. */
+ * of any call. Unless type, media_url and envelope are all given, the message is read first, and
+ * the edit fails if it cannot keep them: WRONG_KEY (the key does not authenticate them), UNDECIDED,
+ * MALFORMED. */
 COLUMBA_API struct columba_future *columba_edit(struct columba_client *client,
                                                 const struct columba_message_edit *edit,
                                                 const struct columba_call *call);

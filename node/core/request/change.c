@@ -276,6 +276,17 @@ static void verdict_request(struct core *core, struct op *op)
     }
 }
 
+static void outlived_answer(struct core *core, struct op *op)
+{
+    if (change_holds(op->request)) {
+        op_finish(core, op);
+    } else {
+        op_refuse(core, op, ERR_INVALID,
+                  "the change's id is too old to repeat, and the message has changed since: make "
+                  "the change with a new id if you still want it");
+    }
+}
+
 static void record_was_read(struct core *core, struct op *op)
 {
     struct change *change = op->request;
@@ -292,8 +303,10 @@ static void record_was_read(struct core *core, struct op *op)
             return;
         }
         change->stamp = cell.timestamp;
-    } else if (change_is_outlived(core, change) ||
-               !call_order_check(core, op, &change->call, change_replaced(change))) {
+    } else if (change_is_outlived(core, change)) {
+        outlived_answer(core, op);
+        return;
+    } else if (!call_order_check(core, op, &change->call, change_replaced(change))) {
         op_finish(core, op);
         return;
     }
@@ -447,6 +460,10 @@ static void message_judge(struct core *core, struct op *op, struct slice row)
         op_refuse(core, op, ERR_NOT_ALLOWED,
                   "the message is end-to-end encrypted and this change is not: use columba secure, "
                   "or the calls in columba_secure.h");
+    } else if ((change->flags & CHANGE_INCOMPLETE) != 0) {
+        op_refuse(core, op, ERR_UNKNOWN_MESSAGE,
+                  "the editor could not read the message, so the edit cannot keep its type, media "
+                  "and mentions: repeat the edit, or give all three");
     } else {
         mark_ask(core, op, row);
     }

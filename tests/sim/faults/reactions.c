@@ -140,7 +140,7 @@ static struct id id_make(const struct fan *fan)
                            random_next(&fan->all->random), &user);
 }
 
-/* A retry that may have outlived its record succeeds and does nothing (change_is_outlived). */
+/* A retry that may have outlived its record is rejected (change_is_outlived). */
 static void old_reaction_renew(struct fan *fan)
 {
     const struct world *world = fan->all->world;

@@ -42,6 +42,16 @@ static enum columba_error error_of(const struct message *answer)
     return answer == NULL || answer->type != MESSAGE_STATUS ? COLUMBA_OK : answer->status.error;
 }
 
+/* The library had its time from a node that was further behind than records are kept, weeks outside
+ * of this world. Once it has the right one, its edit looks like an old retry. */
+static bool looks_outlived(const struct changing *changing)
+{
+    const struct world *world = changing->actor->world;
+    return changing->edit != NULL && changing->actor->uses_library &&
+           message_id_unix_ms(&changing->id) + world->plan.core.records_kept_ms / 2 <
+               UNIX_EPOCH_MS + changing->change->asked_at_us / MICROSECONDS_PER_MS;
+}
+
 static void check_refusal(const struct changing *changing, const struct message *answer)
 {
     struct actor *actor = changing->actor;
@@ -63,19 +73,10 @@ static void check_refusal(const struct changing *changing, const struct message 
     bool may_be_deleted = changing->edit != NULL && changing->message->deletion.is_asked;
     /* Later it is gone for good. */
     bool is_over = (error == ERR_MESSAGE_EXPIRED || error == ERR_UNKNOWN_MESSAGE) && may_be_over;
-    if (!(error == ERR_MESSAGE_DELETED && may_be_deleted) && !is_over) {
+    bool is_outlived = error == ERR_INVALID && looks_outlived(changing);
+    if (!(error == ERR_MESSAGE_DELETED && may_be_deleted) && !is_over && !is_outlived) {
         actor_check_refusal(actor, "a change", answer);
     }
-}
-
-/* The library had its time from a node that was further behind than records are kept, weeks outside
- * of this world. Once it has the right one, its edit looks like an old retry. */
-static bool looks_outlived(const struct changing *changing)
-{
-    const struct world *world = changing->actor->world;
-    return changing->edit != NULL && changing->actor->uses_library &&
-           message_id_unix_ms(&changing->id) + world->plan.core.records_kept_ms / 2 <
-               UNIX_EPOCH_MS + changing->change->asked_at_us / MICROSECONDS_PER_MS;
 }
 
 static void attempt_done(void *context, const struct message *answer)
@@ -85,8 +86,7 @@ static void attempt_done(void *context, const struct message *answer)
     enum model_outcome outcome = actor_outcome(answer);
     check_refusal(changing, answer);
     if (changing->change != NULL) {
-        bool holds = model_level_is_quorum(actor->world->model, changing->level) &&
-                     !looks_outlived(changing);
+        bool holds = model_level_is_quorum(actor->world->model, changing->level);
         model_change_end(changing->change, outcome, holds, world_now_us(actor->world));
     }
     bool wants_again = random_chance(&actor->changes, outcome == OUTCOME_DONE ? 100 : 800);

@@ -62,6 +62,8 @@ bool change_needs_times(const struct op *op, const struct packed_row *row);
 enum columba_error change_rules_check(const struct change *change, bool is_deleted, bool is_over);
 /* The timestamp of what it would replace by something else; 0: nothing. */
 uint64_t change_replaced(const struct change *change);
+/* Whether the message is already as the change would leave it. */
+bool change_holds(const struct change *change);
 /* Whether it may be a retry whose record is gone. */
 bool change_is_outlived(const struct core *core, const struct change *change);
 

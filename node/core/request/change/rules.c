@@ -96,9 +96,19 @@ uint64_t change_replaced(const struct change *change)
     return is_same || change_takes_away(change) ? 0 : change->stored_stamp;
 }
 
+bool change_holds(const struct change *change)
+{
+    struct edit stored;
+    if (change->kind != CHANGE_EDIT) {
+        return change_replaced(change) == 0;
+    }
+    return edit_decode(change->stored, &stored) == COLUMBA_OK &&
+           slice_equal(stored.content, change->content);
+}
+
 /* Records go after a time (task/garbage.h), so nobody knows whether this was done before: then what
  * came in between would lose its place to a retry. Whatever was changed since this was made stays.
- * Between two clocks something new may look old, and would be answered without being done: it has
+ * Between two clocks something new may look old, and would be rejected: it has
  * to be old by the asker's clock, too. */
 bool change_is_outlived(const struct core *core, const struct change *change)
 {

@@ -178,6 +178,52 @@ static void an_edit_keeps_what_it_does_not_give(void **state)
     }
 }
 
+static struct columba_message_edit edit_of_newest(void)
+{
+    struct columba_future *read = read_garden();
+    const struct columba_message_edit edit = {
+        .from = "alice", .conversation = "garden", .message = newest(read)->id};
+    columba_future_destroy(read);
+    return edit;
+}
+
+static void an_edit_fails_instead_of_dropping_what_it_cannot_authenticate(void **state)
+{
+    (void)state;
+    const uint8_t *senders_keys[] = {NULL, key_two};
+    const struct columba_envelope everybody = {.mentions_everybody = true};
+    for (size_t i = 0; i < 2; i++) {
+        begin(FAKE_WELL, senders_keys[i]);
+        assert_int_equal(send_with(NULL, NULL), COLUMBA_ERROR_OK);
+        const struct columba_message_edit of_text = edit_of_newest();
+        assert_int_equal(send_with(&everybody, NULL), COLUMBA_ERROR_OK);
+        const struct columba_message_edit of_mention = edit_of_newest();
+        assert_int_equal(send_with(NULL, "https://example.org/a"), COLUMBA_ERROR_OK);
+        struct columba_message_edit of_media = edit_of_newest();
+        columba_client_destroy(client);
+        client = client_to(node->port, key_one);
+        ends(columba_edit(client, &of_mention, NULL), COLUMBA_ERROR_WRONG_KEY, "give all three");
+        ends(columba_edit(client, &of_media, NULL), COLUMBA_ERROR_WRONG_KEY, "give all three");
+        assert_int_equal(node->asked[MESSAGE_CHANGE], 0);
+        assert_int_equal(finish(columba_edit(client, &of_text, NULL)), COLUMBA_ERROR_OK);
+        of_media.media_url = "https://example.org/a";
+        assert_int_equal(finish(columba_edit(client, &of_media, NULL)), COLUMBA_ERROR_OK);
+        assert_int_equal(last_asked(MESSAGE_CHANGE).change.flags, 0);
+        end();
+    }
+}
+
+static void an_edit_of_a_message_that_was_not_found_may_not_be_stored(void **state)
+{
+    (void)state;
+    begin(FAKE_WELL, NULL);
+    const struct columba_message_edit edit = {
+        .from = "alice", .conversation = "garden", .message = some_message()};
+    assert_int_equal(finish(columba_edit(client, &edit, NULL)), COLUMBA_ERROR_UNKNOWN_MESSAGE);
+    assert_int_equal(last_asked(MESSAGE_CHANGE).change.flags, CHANGE_INCOMPLETE);
+    end();
+}
+
 static void what_makes_no_sense_is_refused_before_it_leaves(void **state)
 {
     (void)state;
@@ -236,6 +282,8 @@ int main(void)
         cmocka_unit_test(a_node_cannot_change_it),
         cmocka_unit_test(an_edit_says_anew_whom_it_mentions),
         cmocka_unit_test(an_edit_keeps_what_it_does_not_give),
+        cmocka_unit_test(an_edit_fails_instead_of_dropping_what_it_cannot_authenticate),
+        cmocka_unit_test(an_edit_of_a_message_that_was_not_found_may_not_be_stored),
         cmocka_unit_test(what_makes_no_sense_is_refused_before_it_leaves),
         cmocka_unit_test(each_thing_is_said_also_alone_and_each_user_is_mentioned_once),
     };

@@ -288,11 +288,31 @@ static void a_change_is_outlived_only_if_it_is_old_to_who_asks_as_well(void **st
     assert_asked(change_of(club, hello, "ben", CHANGE_REACTION, mark_of(2)), COLUMBA_OK);
     struct message *old = change_of(club, hello, "ben", CHANGE_REACTION, mark_of(3));
     old->change.change = id_at(long_ago_ms, "ben");
-    assert_asked(old, COLUMBA_OK);
+    assert_asked(old, ERR_INVALID);
     assert_int_equal(first_mark_of(club).value.size, 1);
+    struct message *same = change_of(club, hello, "ben", CHANGE_REACTION, mark_of(2));
+    same->change.change = id_at(long_ago_ms, "ben");
+    assert_asked(same, COLUMBA_OK);
     solo.clock = hlc_of_unix_ms(long_ago_ms);
     assert_asked(old, COLUMBA_OK);
     assert_int_equal(first_mark_of(club).value.size, 2);
+}
+
+static void an_edit_that_is_not_stored_succeeds_only_if_its_text_is_there(void **state)
+{
+    (void)state;
+    const struct id club = club_make(), hello = send_text(club, "ann", "hello");
+    const uint64_t long_ago_ms = solo.unix_ms - solo.config.records_kept_ms;
+    const struct slice stored = text_of("ann", "stored");
+    assert_asked(change_of(club, hello, "ann", CHANGE_EDIT, stored), COLUMBA_OK);
+    struct message *edit = change_of(club, hello, "ann", CHANGE_EDIT, text_of("ann", "other"));
+    edit->change.flags = CHANGE_INCOMPLETE;
+    assert_asked(edit, ERR_UNKNOWN_MESSAGE);
+    edit->change.flags = 0;
+    edit->change.change = id_at(long_ago_ms, "ann");
+    assert_asked(edit, ERR_INVALID);
+    edit->change.content = stored;
+    assert_asked(edit, COLUMBA_OK);
 }
 
 /* ---- members that have changed meanwhile ---- */
@@ -692,6 +712,7 @@ int main(void)
         TEST(what_is_no_request_of_clients_is_not_supported),
         TEST(a_message_that_the_retention_has_ended_is_not_taken),
         TEST(a_change_is_outlived_only_if_it_is_old_to_who_asks_as_well),
+        TEST(an_edit_that_is_not_stored_succeeds_only_if_its_text_is_there),
         TEST(a_message_is_stamped_above_the_members_by_whom_it_was_taken),
         TEST(pins_are_counted_once_and_only_those_that_are_there),
         TEST(pins_count_and_are_found_behind_a_page_of_those_taken_down),
