@@ -82,6 +82,14 @@ if(COLUMBA_TESTS)
     target_sources(test_library_arguments PRIVATE
         ${CMAKE_SOURCE_DIR}/tests/unit/client/calls/test_library_requests.c)
 endif()
+columba_unit_test(library_entrance LIBS libcolumba columba_proto PkgConfig::UV PkgConfig::CARES)
+if(COLUMBA_TESTS)
+    set(entrance_cases ${CMAKE_SOURCE_DIR}/tests/unit/client/calls/entrance_cases)
+    add_custom_command(OUTPUT entrance_cases.h DEPENDS ${entrance_cases} ${public_headers}
+        COMMAND ${entrance_cases} entrance_cases.h ${public_headers})
+    target_sources(test_library_entrance PRIVATE entrance_cases.h)
+    target_include_directories(test_library_entrance PRIVATE ${CMAKE_CURRENT_BINARY_DIR})
+endif()
 # These stand between the library's files, or between it and the system.
 columba_unit_test(library_calls LIBS columba_client LABELS threads
     SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/client/calls/test_library_guard.c

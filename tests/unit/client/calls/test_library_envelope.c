@@ -96,8 +96,13 @@ static void a_node_cannot_change_it(void **state)
     assert_int_equal(newest(read)->problem, COLUMBA_ERROR_WRONG_KEY);
     columba_future_destroy(read);
 
-    const struct columba_message_edit edit = {
-        .from = "alice", .conversation = "garden", .message = id, .body = "oh", .body_bytes = 2};
+    const struct columba_message_edit edit = {.from = "alice",
+                                              .conversation = "garden",
+                                              .message = id,
+                                              .body = "oh",
+                                              .body_bytes = 2,
+                                              .media_url = "",
+                                              .envelope = &(struct columba_envelope){0}};
     assert_int_equal(finish(columba_edit(client, &edit, NULL)), COLUMBA_ERROR_OK);
     read = read_garden();
     assert_int_equal(newest(read)->problem, COLUMBA_ERROR_WRONG_KEY);

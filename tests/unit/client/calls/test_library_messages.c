@@ -662,6 +662,83 @@ static void a_repeated_send_is_the_same_bytes(void **state)
     end();
 }
 
+#define MOVED_TO_MS UINT64_C(1700000005000)
+
+static bool moves_what_is_older(struct fake_node *its, const struct message *request,
+                                struct message *answer)
+{
+    (void)its;
+    *answer = (struct message){.type = MESSAGE_STATUS,
+                               .status = {.error = ERR_TOO_LATE, .moved_to_ms = MOVED_TO_MS}};
+    return request->type == MESSAGE_SEND && request->send.move_after_ms == COLUMBA_MOVE_AFTER_MS &&
+           message_id_unix_ms(&request->send.message) < MOVED_TO_MS;
+}
+
+static struct columba_id id_stored(const struct columba_message_send *send)
+{
+    struct columba_future *sent = columba_send(client, send, NULL);
+    assert_int_equal(columba_future_wait(sent), COLUMBA_ERROR_OK);
+    const struct columba_id id = columba_future_message(sent);
+    columba_future_destroy(sent);
+    return id;
+}
+
+static void a_late_message_moves_unless_it_is_to_keep_its_id(void **state)
+{
+    (void)state;
+    begin(FAKE_WELL, key_one);
+    node->script = moves_what_is_older;
+    const struct columba_id chosen = columba_message_id_make(1700000000000, 7, "alice");
+    struct columba_message_send send = {
+        .from = "alice", .to = "garden", .body = "late", .body_bytes = 4, .message = &chosen};
+    const struct columba_id moved = id_stored(&send);
+    assert_int_equal(columba_message_id_unix_ms(&moved), MOVED_TO_MS);
+    struct columba_future *read = read_garden();
+    assert_int_equal(columba_future_wait(read), COLUMBA_ERROR_OK);
+    assert_string_equal(columba_future_history(read)->messages[0].body, "late");
+    columba_future_destroy(read);
+    const struct columba_id repeated = id_stored(&send);
+    assert_memory_equal(&repeated, &moved, sizeof(moved));
+
+    send.type = COLUMBA_TYPE_SECURE;
+    assert_int_equal(finish(columba_send(client, &send, NULL)), COLUMBA_ERROR_TOO_LATE);
+    send.move_after_ms = COLUMBA_MOVE_NEVER;
+    const struct columba_id kept = id_stored(&send);
+    assert_memory_equal(&kept, &chosen, sizeof(chosen));
+    end();
+}
+
+static void a_client_without_contacts_uses_the_cluster_of_its_environment(void **state)
+{
+    (void)state;
+    char contact[32];
+    struct columba_error_info error;
+    begin_unconnected(FAKE_WELL, NULL);
+    snprintf(contact, sizeof(contact), "127.0.0.1:%u", node->port);
+    setenv("COLUMBA_CONTACT", contact, 1);
+    setenv("COLUMBA_KEYSPACE", "orchard", 1);
+    struct columba_client *own = client_to(node->port, NULL);
+    assert_int_equal(finish(columba_connect(own, NULL)), COLUMBA_ERROR_OK);
+    assert_false(was_heard("orchard"));
+    columba_client_destroy(own);
+
+    struct columba_options *options = columba_options_create();
+    assert_int_equal(columba_options_set_keyspace(options, ""), COLUMBA_ERROR_INVALID);
+    assert_int_equal(columba_options_set_cluster_name(options, ""), COLUMBA_ERROR_INVALID);
+    own = columba_client_create(options, NULL);
+    assert_int_equal(finish(columba_connect(own, NULL)), COLUMBA_ERROR_OK);
+    assert_true(was_heard("orchard"));
+    columba_client_destroy(own);
+
+    setenv("COLUMBA_CONTACT", "127.0.0.1:port", 1);
+    assert_null(columba_client_create(options, &error));
+    assert_non_null(strstr(error.text, "COLUMBA_CONTACT"));
+    columba_options_destroy(options);
+    unsetenv("COLUMBA_CONTACT");
+    unsetenv("COLUMBA_KEYSPACE");
+    end();
+}
+
 static void what_a_node_makes_up_does_not_pass_for_a_message(void **state)
 {
     (void)state;
@@ -709,6 +786,8 @@ int main(void)
         cmocka_unit_test(without_the_right_key_a_message_stays_closed_and_says_why),
         cmocka_unit_test(an_unencrypted_message_is_marked_as_such),
         cmocka_unit_test(a_repeated_send_is_the_same_bytes),
+        cmocka_unit_test(a_late_message_moves_unless_it_is_to_keep_its_id),
+        cmocka_unit_test(a_client_without_contacts_uses_the_cluster_of_its_environment),
         cmocka_unit_test(what_a_node_makes_up_does_not_pass_for_a_message),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -23,6 +23,7 @@
 #include "proto/change.h"
 #include "proto/codec.h"
 #include "proto/content.h"
+#include "proto/delegation.h"
 #include "proto/happening.h"
 
 #define FAKE_CONNECTIONS_MAX 16
@@ -89,6 +90,7 @@ struct fake_node {
     size_t heard_bytes;
     _Atomic unsigned asked[256]; /* by message type */
     _Atomic unsigned reads;
+    _Atomic unsigned delegated; /* requests on a user's behalf, which are all FORBIDDEN */
     uint32_t last_kind;
     struct message_inbox_set last_choice; /* without its draft, which is … */
     uint8_t last_draft[64];
@@ -640,6 +642,13 @@ static inline void fake_frames(struct fake_node *node, struct fake_connection *c
             break;
         }
         struct slice payload = slice_of(bytes + FRAME_HEADER_BYTES, frame.payload_bytes);
+        if (frame.type == FRAME_DELEGATED) {
+            node->delegated++;
+            fake_reply(node, connection->fd, frame.request_id,
+                       &(struct message){.type = MESSAGE_STATUS, .status.error = ERR_FORBIDDEN});
+            at += FRAME_HEADER_BYTES + frame.payload_bytes;
+            continue;
+        }
         arena_init(&arena, memory_system(), DECODE_ARENA_MAX_BYTES);
         if (!frame_is_intact(bytes, payload) ||
             codec_decode(frame.type, payload, &arena, &request) != COLUMBA_OK) {
