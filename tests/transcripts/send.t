@@ -19,6 +19,16 @@ Repeated with its id it is one message; the id serves no other text.
   ! columba: sending to trip: ID_CONFLICT: this message id is already used for a different body
   [2]
 
+A late message gets a new id, also when it is repeated, unless it is to keep its id.
+
+  $ quietly columba conversation create porch --member u0 ben; quietly columba send --from ben --to porch Newer
+  $ old=018bcff8-ccd8-7800-803d-f5d84369a476; late() { command columba send --from u0 --id $old "$@" Late; }
+  $ moved=$(late --to porch); [ "$moved" != $old ] && [ "$(late --to porch)" = "$moved" ] && echo moved once
+  moved once
+  $ quietly columba conversation create attic --member u0 ben; quietly columba send --from ben --to attic Newer
+  $ [ "$(late --to attic --keep-id)" = $old ] && echo kept
+  kept
+
 It may mention users, expire, and be of a medium. A dash is standard input without its last line break, but after `--`.
 
   $ send --mention ben --mention cid 'You two?'

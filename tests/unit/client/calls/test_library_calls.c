@@ -252,7 +252,7 @@ static struct columba_future *call(unsigned number)
     CALL(admin, NULL, "info", bob, 1);
     CALL(send, GIVEN(message_send, .from = "alice", .to = "shed"));
     CALL(send, GIVEN(message_send, .from = "alice", .to_user = "bob"));
-    CALL(edit, GIVEN(message_edit, ALICE_THERE));
+    CALL(edit, GIVEN(message_edit, ALICE_THERE, .envelope = GIVEN(envelope, .mentions = NULL)));
     CALL(set_column,
          GIVEN(message_column, ALICE_THERE, .name = "n", .value = "v", .value_bytes = 1));
     CALL(send, GIVEN(message_send, .from = "alice", .to = "shed",
@@ -284,7 +284,7 @@ static struct columba_future *call(unsigned number)
     CALL(row_scan, GIVEN(row_range, PARTITION, .columns = bob, .column_count = 1));
     CALL(row_get, GIVEN(row_read, PARTITION, .row = "alice", .row_bytes = 5));
     CALL(row_delete_if, GIVEN(row_write, PARTITION, .row = "r", .row_bytes = 1),
-         GIVEN(row_condition, .size = 0));
+         GIVEN(row_condition, .presence = COLUMBA_ROW_ABSENT));
     CALL(row_delete_range,
          GIVEN(row_range, .table = "mls t", .partition = "p", .partition_bytes = 1));
     CALL(cas, GIVEN(cas_change, .name = "mls leader"));

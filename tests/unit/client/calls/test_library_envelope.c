@@ -102,7 +102,8 @@ static void a_node_cannot_change_it(void **state)
                                               .body = "oh",
                                               .body_bytes = 2,
                                               .media_url = "",
-                                              .envelope = &(struct columba_envelope){0}};
+                                              .envelope =
+                                                  &(struct columba_envelope){.mentions = NULL}};
     assert_int_equal(finish(columba_edit(client, &edit, NULL)), COLUMBA_ERROR_OK);
     read = read_garden();
     assert_int_equal(newest(read)->problem, COLUMBA_ERROR_WRONG_KEY);

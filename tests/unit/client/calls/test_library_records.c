@@ -131,7 +131,7 @@ static void malformed_records_are_rejected_in_both_directions(void **state)
     const struct columba_record record = {
         .type = COLUMBA_RECORD_CONVERSATION, .fields = &field, .field_count = 1};
     assert_rejected(columba_merge(client, &record, 1, NULL), "unknown name");
-    assert_rejected(columba_merge(client, NULL, 1, NULL), "1 to 500");
+    assert_rejected(columba_merge(client, NULL, 1, NULL), "`records` is NULL");
     struct columba_future *retried =
         columba_scan(client, &(struct columba_records_read){.limit = 1}, NULL);
     done(retried);

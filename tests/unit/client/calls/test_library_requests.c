@@ -131,20 +131,22 @@ static void messages_ask(void)
     .body = T("h\0i, not this"), .body_bytes = 3, .type = COLUMBA_TYPE_FILE, .media_url = T("u")
 #define KEPT .body = S("h\0i"), .type = COLUMBA_TYPE_FILE, .media_url = S("u")
 #define MENTIONS .mentions = slice_of(users + 1, 2 * ID_BYTES)
-    ASKS_AT_LEVEL(CALL(send, GIVEN(message_send, .from = T("alice"), .to = T("garden"), SAID,
-                                   .message = LENT(OLD), .created_at_ms = LARGE(7),
-                                   .envelope = GIVEN(envelope, .reply_to = NEW, .mentions = users,
-                                                     .mention_count = 3, .lifetime_s = 90000,
-                                                     .media_bytes = LARGE(8),
-                                                     .media_hash = lend(hash, sizeof(hash))))),
-                  SEND, send, GARDEN, .message = id_from(OLD),
-                  .content = content_of((struct content){
-                      KEPT, MENTIONS, .created_at_ms = LARGE(7), .reply_to = id_from(NEW),
-                      .lifetime_s = 90000, .media_bytes = LARGE(8), .media_hash = {hash, 32}}));
+    ASKS_AT_LEVEL(
+        CALL(send, GIVEN(message_send, .from = T("alice"), .to = T("garden"), SAID,
+                         .message = LENT(OLD), .created_at_ms = LARGE(7),
+                         .envelope =
+                             GIVEN(envelope, .reply_to = NEW, .mentions = users, .mention_count = 3,
+                                   .lifetime_s = 90000, .media_bytes = LARGE(8),
+                                   .media_hash = lend(hash, sizeof(hash))))),
+        SEND, send, GARDEN, .message = id_from(OLD), .move_after_ms = COLUMBA_MOVE_AFTER_MS,
+        .content = content_of((struct content){KEPT, MENTIONS, .created_at_ms = LARGE(7),
+                                               .reply_to = id_from(NEW), .lifetime_s = 90000,
+                                               .media_bytes = LARGE(8), .media_hash = {hash, 32}}));
 #define NOW .created_at_ms = columba_message_id_unix_ms(LIST(struct columba_id, MADE))
 #define MADE columba_future_message(future)
     ASKS_AT_LEVEL(CALL(send, GIVEN(message_send, .from = T("alice"), .to = T("garden"), SAID)),
                   SEND, send, GARDEN, .message = own_id_of(future),
+                  .move_after_ms = COLUMBA_MOVE_AFTER_MS,
                   .content = content_of((struct content){KEPT, NOW}));
     char direct[COLUMBA_NAME_MAX_BYTES + 1];
     assert_true(columba_direct_name("bob", "alice", direct));
@@ -313,20 +315,20 @@ static void values_and_rows_ask(bool is_shared)
                       .to = is ? S("c\0ccc") : S("xx"), .backwards = is, .limit = 700,
                       .names = S("\1a\2bb"));
     }
-    ASKS_AT_LEVEL(CALL(row_scan, GIVEN(row_range, TABLE, .from_bytes = 1, .to_bytes = 1)),
-                  WIDE_READ, wide_read, PLACE);
+    ASKS_AT_LEVEL(CALL(row_scan, GIVEN(row_range, TABLE)), WIDE_READ, wide_read, PLACE);
     ASKS_AT_LEVEL(CALL(row_get, GIVEN(row_read, ROW)), WIDE_READ, wide_read, PLACE,
                   .from = S("r\0w"), .to = S("r\0w\0"), .limit = 1);
     ASKS_AT_LEVEL(CALL(row_delete_range, GIVEN(row_range, RANGE)), WIDE_CLEAR, wide_clear, PLACE,
                   .from = S("b"), .to = S("xx"), .stamp = columba_future_stamp(future));
     ASKS(CALL(row_put_if, GIVEN(row_write, ROW, given, 3),
-              GIVEN(row_condition, 0, COLUMBA_ROW_PRESENT, given + 1, 1, given, 3, false)),
+              GIVEN(row_condition, 0, COLUMBA_ROW_PRESENT, given + 1, 1, given, 3)),
          WIDE_CHANGE, wide_change, sharing_id(ID_WIDE, whole), S("r\0w"), PUT, .name = whole,
          .presence = WIDE_IS_PRESENT, .has = COLUMNS({CITY, .value = S("L\0ma")}),
          .lacks = COLUMNS({CITY}, {TOP}, {TAGS}));
-    ASKS(CALL(row_delete_if, GIVEN(row_write, ROW), GIVEN(row_condition, 0)), WIDE_CHANGE,
-         wide_change, sharing_id(ID_WIDE, whole), S("r\0w"), .name = whole,
-         .removal = WIDE_REMOVES_ROW);
+    ASKS(CALL(row_delete_if, GIVEN(row_write, ROW),
+              GIVEN(row_condition, .presence = COLUMBA_ROW_PRESENT)),
+         WIDE_CHANGE, wide_change, sharing_id(ID_WIDE, whole), S("r\0w"), .name = whole,
+         .removal = WIDE_REMOVES_ROW, .presence = WIDE_IS_PRESENT);
 }
 
 static void open_ranges_and_whole_rows_ask(void)
@@ -352,9 +354,10 @@ static void open_ranges_and_whole_rows_ask(void)
          WIDE_CHANGE, wide_change, sharing_id(ID_WIDE, whole), S("r\0w"), COLUMNS({SINCE}),
          .name = whole, .removal = WIDE_REMOVES_ROW, .presence = WIDE_IS_ABSENT,
          .has = COLUMNS({SINCE}));
-    ASKS(CALL(row_delete_if, GIVEN(row_write, ROW, .for_good = true), GIVEN(row_condition, 0)),
+    ASKS(CALL(row_delete_if, GIVEN(row_write, ROW, .for_good = true),
+              GIVEN(row_condition, .presence = COLUMBA_ROW_PRESENT)),
          WIDE_CHANGE, wide_change, sharing_id(ID_WIDE, whole), S("r\0w"), .name = whole,
-         .removal = WIDE_REMOVES_FOR_GOOD);
+         .removal = WIDE_REMOVES_FOR_GOOD, .presence = WIDE_IS_PRESENT);
 }
 
 static void later_steps_and_other_kinds_ask(void)
@@ -370,7 +373,8 @@ static void later_steps_and_other_kinds_ask(void)
         .oldest_first = true, .limit = 1);
     ASKS_AT_LEVEL(CALL(send, GIVEN(message_send, .from = T("alice"), .to_user = T("bob"), SAID)),
                   SEND, send, id_of_name(ID_CONVERSATION, S("direct:alice,bob")),
-                  .message = own_id_of(future), .content = content_of((struct content){KEPT, NOW}));
+                  .message = own_id_of(future), .move_after_ms = COLUMBA_MOVE_AFTER_MS,
+                  .content = content_of((struct content){KEPT, NOW}));
     ASKS_AT_LEVEL(CALL(strangers_set, T("bob"), COLUMBA_CONTACT_BLOCKED), CONTACT_SET, contact_set,
                   S("bob"), S(""), CONTACT_BLOCKED);
     ASKS_AT_LEVEL(
@@ -403,7 +407,7 @@ static void a_node_is_asked_all_that_was_given_and_nothing_else(void **state)
     (void)state;
     const struct id garden = id_from(columba_conversation_id("garden")), old = id_from(OLD);
     begin(FAKE_WELL, NULL);
-    fake_tell(node, &garden, &old, S("hello"));
+    fake_tell(node, &garden, &old, content_of((struct content){.type = COLUMBA_TYPE_TEXT}));
     fake_refuse(node, (struct message_status){.error = ERR_NOT_ALLOWED});
     answer_with(MESSAGE_SEND,
                 (struct message){.type = MESSAGE_STATUS, .status.error = ERR_UNKNOWN_CONVERSATION});
@@ -462,10 +466,14 @@ static struct columba_future *woken(struct columba_future *future)
 static void the_first_mistake_in_a_message_is_told(void **state)
 {
     (void)state;
-    struct columba_envelope envelope = {
-        .reply_to = {{1}}, .mention_count = 65, .lifetime_s = UINT32_MAX, .media_hash = key_one};
+    struct columba_envelope envelope = {.reply_to = {{1}},
+                                        .mentions = GIVEN(id, {1}),
+                                        .mention_count = 65,
+                                        .lifetime_s = UINT32_MAX,
+                                        .media_hash = key_one};
     struct columba_message_send send = {.to = "",
                                         .to_user = "",
+                                        .body = "",
                                         .body_bytes = 65473,
                                         .media_url = letters(2049),
                                         .message = GIVEN(id, {1}),
@@ -478,12 +486,11 @@ static void the_first_mistake_in_a_message_is_told(void **state)
     THEN(send.to_user = "alice", INVALID, "needs another user");
     THEN_NO(send.to_user = NULL, "conversation");
     THEN(send.to = "garden", INVALID, "created_at is after the year 9999");
-    THEN(send.created_at_ms = 0, INVALID, "the body is NULL, but its length is 65473");
-    THEN(send.body = "", TOO_LARGE, "the body has 65473 bytes, and the limit is 65472");
+    THEN(send.created_at_ms = 0, TOO_LARGE, "the body has 65473 bytes, and the limit is 65472");
     THEN(send.body_bytes = 0, TOO_LARGE, "a media URL has at most 2048 bytes");
     THEN(send.media_url = "", TOO_LARGE, "at most 64 users");
-    THEN(envelope.mention_count = 2, INVALID, "mentions is NULL, but its count is 2");
-    THEN(envelope.mention_count = 0, INVALID, "size or hash needs a media URL");
+    THEN((envelope.mentions = NULL, envelope.mention_count = 0), INVALID,
+         "size or hash needs a media URL");
     THEN(envelope.media_hash = NULL, INVALID,
          "a TTL of 4294967295 s is above the limit of 316224000");
     THEN(envelope.lifetime_s = 0, INVALID, "the id of the message replied to");
@@ -497,11 +504,10 @@ static void the_first_mistake_in_a_message_is_told(void **state)
     THEN(edit.message = OLD, INVALID, "the change id is not a version 7 UUID");
     THEN(edit.change = NULL, INVALID, "cannot change a message's reply target");
 #undef ATTEMPT
-    struct columba_message_column column = {THERE, .value_bytes = 4097};
+    struct columba_message_column column = {THERE, .value = "by", .value_bytes = 4097};
 #define ATTEMPT CALL(set_column, &column)
     REFUSED(ATTEMPT, TOO_LARGE, "the column's value has 4097 bytes, and the limit is 4096");
-    THEN(column.value_bytes = 2, INVALID, "the value is NULL, but its length is 2");
-    THEN_NO(column.value = "by", "column");
+    THEN_NO(column.value_bytes = 2, "column");
     THEN(column.name = letters(65), TOO_LARGE, "a column's name has at most 64 bytes");
 #undef ATTEMPT
     REFUSED(CALL(react, GIVEN(message_react, THERE, .reaction = letters(65))), TOO_LARGE,
@@ -512,15 +518,17 @@ static void the_first_mistake_about_a_conversation_or_user_is_told(void **state)
 {
     (void)state;
     const struct columba_id id = OLD, none = {{0}};
-    struct columba_conversation_new create = {
-        .created_at_ms = UINT64_MAX, .kind = (enum columba_kind) - 1, .by = "", .member_count = 2};
+    struct columba_conversation_new create = {.created_at_ms = UINT64_MAX,
+                                              .kind = (enum columba_kind) - 1,
+                                              .by = "",
+                                              .members = LIST(char *const, NULL, NULL),
+                                              .member_count = 2};
 #define ATTEMPT CALL(conversation_create, &create)
     NO("conversation", ATTEMPT);
     THEN(create.name = "garden", INVALID, "after the year 9999");
     THEN(create.created_at_ms = 0, INVALID, "unknown conversation kind -1");
     THEN_NO(create.kind = 0, "creator");
-    THEN(create.by = NULL, INVALID, "members is NULL, but its count is 2");
-    THEN_NO(create.members = LIST(char *const, NULL, NULL), "member");
+    THEN_NO(create.by = NULL, "member");
 #undef ATTEMPT
     struct columba_conversation_change set = {
         .by = "", .title = "a\nb", .may_add = 3, .retention_s = UINT32_MAX - 1};
@@ -597,7 +605,8 @@ static void an_import_is_counted_as_the_header_says(void **state)
     static struct columba_import_message messages[13];
     struct columba_import_inbox row = {0};
     for (size_t i = 0; i < 13; i++) {
-        messages[i] = (struct columba_import_message){.from = "alice", .body_bytes = 60000};
+        messages[i] = (struct columba_import_message){
+            .from = "alice", .body = letters(60000), .body_bytes = 60000};
     }
     messages[1].envelope = GIVEN(envelope, .lifetime_s = 1);
     messages[2].media_url = "url";
@@ -608,21 +617,20 @@ static void an_import_is_counted_as_the_header_says(void **state)
     THEN(messages[0].body_bytes--, INVALID, "a message id is not a version 7 UUID");
     THEN_NO(messages[0].id = OLD, "sender");
 #undef ATTEMPT
-    NO("conversation", CALL(history_import, NULL, messages, 0));
+    NO("conversation", CALL(history_import, NULL, NULL, 0));
     REFUSED(CALL(history_import, "garden",
                  GIVEN(import_message, .id = OLD, .from = "alice", .body = "", .body_bytes = MIB),
                  1),
             TOO_LARGE, "the body ");
-    REFUSED(CALL(history_import, "garden", NULL, 1000), INVALID,
-            "messages is NULL, but its count is 1000");
-    REFUSED(CALL(inbox_import, NULL, 1000), INVALID, "1000");
+    REFUSED(CALL(history_import, "garden", NULL, 1000), INVALID, "`messages` is NULL");
+    REFUSED(CALL(inbox_import, NULL, 1000), INVALID, "`rows` is NULL");
     REFUSED(
         CALL(history_import, "garden",
              LIST(struct columba_import_message, {.id = OLD, .from = "alice"}, {.from = "alice"}),
              2),
         INVALID, "not a version 7 UUID");
-    REFUSED(CALL(history_import, "garden", messages, 0), INVALID, "1 to 1000 messages");
-    REFUSED(CALL(inbox_import, &row, 0), INVALID, "1 to 1000 inbox rows");
+    REFUSED(CALL(history_import, "garden", NULL, 0), INVALID, "1 to 1000 messages");
+    REFUSED(CALL(inbox_import, NULL, 0), INVALID, "1 to 1000 inbox rows");
     REFUSED(CALL(inbox_import, &row, 1001), TOO_LARGE, "1 to 1000 inbox rows");
 #define ATTEMPT CALL(inbox_import, &row, 1)
     NO("user", ATTEMPT);
@@ -633,19 +641,18 @@ static void an_import_is_counted_as_the_header_says(void **state)
 static void the_first_mistake_about_a_row_is_told(void **state)
 {
     (void)state;
-    struct columba_row_column two[] = {{.name = "b"},
-                                       {.value_bytes = 65537, .rule = COLUMBA_RULE_SET}};
+    struct columba_row_column two[] = {
+        {.name = "b"}, {.value = "", .value_bytes = 65537, .rule = COLUMBA_RULE_SET}};
     struct columba_row_write write = {
-        .column_count = 2, .replaces = true, .for_good = true, .stamp = LARGE(7)};
-    struct columba_row_condition condition = {.presence = 3, .has_count = 3, .lacks_count = 4};
+        .columns = two, .column_count = 2, .replaces = true, .for_good = true, .stamp = LARGE(7)};
+    struct columba_row_condition condition = {.presence = 3};
 #define ATTEMPT CALL(row_delete_if, &write, &condition)
     NO("table", ATTEMPT);
     THEN(write.table = "t", INVALID, "the partition key is empty");
     THEN((write.partition = "p", write.partition_bytes = 1), INVALID, "the row key is empty");
     THEN((write.row = "r", write.row_bytes = 201), TOO_LARGE,
          "has 201 bytes, and the limit is 200");
-    THEN(write.row_bytes = 1, INVALID, "columns is NULL, but its count is 2");
-    THEN_NO(write.columns = two, "column");
+    THEN_NO(write.row_bytes = 1, "column");
     THEN(two[1].name = letters(65), TOO_LARGE, "its name has 65 bytes, and the limit is 64");
     THEN(two[1].name = letters(64), TOO_LARGE, "its element has 65537 bytes, and the limit is 128");
     THEN(two[1].rule = COLUMBA_RULE_FIRST, TOO_LARGE,
@@ -656,12 +663,16 @@ static void the_first_mistake_about_a_row_is_told(void **state)
     THEN(write.replaces = false, INVALID, "a permanent removal covers the whole row");
     THEN(write.for_good = false, INVALID, "a conditional write cannot set a timestamp");
     THEN(write.stamp = 0, INVALID, "an invalid presence value");
-    THEN(condition.presence = 0, INVALID, "columns is NULL, but its count is 3");
-    THEN(condition.has_count = 0, INVALID, "columns is NULL, but its count is 4");
+    THEN(condition.presence = 0, INVALID, "the condition is empty");
 #undef ATTEMPT
     const char *names[65] = {"a"};
-    struct columba_row_range range = {
-        .to = letters(201), .to_bytes = 201, .cursor = "", .limit = 1001, .column_count = 65};
+    struct columba_row_range range = {.to = letters(201),
+                                      .to_bytes = 201,
+                                      .cursor = "z",
+                                      .cursor_bytes = 1,
+                                      .limit = 1001,
+                                      .columns = names,
+                                      .column_count = 65};
 #define ATTEMPT CALL(row_scan, &range)
     NO("table", ATTEMPT);
     NO("table", CALL(row_delete_range, &range));
@@ -670,16 +681,15 @@ static void the_first_mistake_about_a_row_is_told(void **state)
     THEN(range.partition_bytes = 1, TOO_LARGE, "a row's key has at most 200 bytes");
     THEN(range.to_bytes = 200, TOO_LARGE, "a page has at most 1000 rows");
     THEN(range.limit = 0, INVALID, "the cursor is outside the range");
-    THEN(range.cursor = NULL, INVALID, "65 column names, but the array is NULL");
-    THEN(range.columns = names, INVALID, "65 column names: at most 64 can be requested at once");
+    THEN((range.cursor = NULL, range.cursor_bytes = 0), INVALID,
+         "65 column names: at most 64 can be requested at once");
     THEN_NO(range.column_count = 64, "column");
 #undef ATTEMPT
-    REFUSED(CALL(row_get, GIVEN(row_read, .table = "t", "p", 1, .column_count = 1)), INVALID,
-            "the row key is empty");
+    REFUSED(CALL(row_get, GIVEN(row_read, .table = "t", "p", 1)), INVALID, "the row key is empty");
     REFUSED(CALL(row_delete_range, GIVEN(row_range, 0, "t", "p", 1, .from = "b", 1, "a", 1)),
             INVALID, "ends before it begins");
     NO("value", CALL(cas_read, NULL));
-    NO("value", CALL(cas, GIVEN(cas_change, .value_bytes = 1)));
+    NO("value", CALL(cas, GIVEN(cas_change, .value = "v", .value_bytes = 1)));
 }
 
 static void a_limit_is_told_with_its_numbers(void **state)
@@ -690,17 +700,17 @@ static void a_limit_is_told_with_its_numbers(void **state)
     REFUSED(CALL(admin, NULL, "say", many, 17), INVALID, "a command takes at most 16 arguments");
     REFUSED(CALL(admin, NULL, "say", LIST(char *const, letters(2047), letters(2047)), 2), TOO_LARGE,
             "the command's arguments are too long");
-    REFUSED(CALL(admin, NULL, NULL, many, 0), INVALID,
-            "the command, or its arguments, are missing");
+    REFUSED(CALL(admin, NULL, NULL, NULL, 0), INVALID, "the command is missing");
     REFUSED(CALL(device_set_push, "bob", "pad", letters(1025)), TOO_LARGE,
             "the token has 1025 bytes, and the limit is 1024");
-    REFUSED(CALL(cas, GIVEN(cas_change, .name = "n", .value_bytes = 99999)), TOO_LARGE,
+    REFUSED(CALL(cas, GIVEN(cas_change, .name = "n", .value = "", .value_bytes = 99999)), TOO_LARGE,
             "the value has 99999 bytes, and the limit is 65536");
     REFUSED(CALL(cas, GIVEN(cas_change, .name = "n", .value_bytes = 3)), INVALID,
-            "the value is NULL, but its length is 3");
+            "`value` is NULL");
     REFUSED(CALL(members, GIVEN(members_read, IN_GARDEN, .limit = 1001)), TOO_LARGE,
             "a page has at most 1000 members");
-    REFUSED(CALL(members_add, GIVEN(members_change, IN_GARDEN, .member_count = SIZE_MAX)),
+    REFUSED(CALL(members_add,
+                 GIVEN(members_change, IN_GARDEN, .members = many, .member_count = SIZE_MAX)),
             TOO_LARGE, "at most 100000 members; repeat");
     REFUSED(CALL(members_remove, GIVEN(members_change, IN_GARDEN, .role = (enum columba_role) - 1)),
             INVALID, "there is no role -1");
@@ -719,8 +729,7 @@ static void a_limit_is_told_with_its_numbers(void **state)
             INVALID, "reply target or TTL");
     REFUSED(CALL(edit, GIVEN(message_edit, THERE, .envelope = GIVEN(envelope, .media_bytes = 1))),
             INVALID, "needs a media URL");
-    REFUSED(CALL(edit, GIVEN(message_edit, THERE, .body_bytes = 1)), INVALID,
-            "the body is NULL, but its length is 1");
+    REFUSED(CALL(edit, GIVEN(message_edit, THERE, .body_bytes = 1)), INVALID, "`body` is NULL");
     REFUSED(CALL(pin, GIVEN(message_pin, .from = "bob", IN_GARDEN, .message = {{1}})), INVALID,
             "the message id is not");
     REFUSED(CALL(pin, GIVEN(message_pin, THERE, .change = GIVEN(id, {0}))), INVALID,
@@ -728,7 +737,7 @@ static void a_limit_is_told_with_its_numbers(void **state)
     REFUSED(CALL(history_import, "garden", GIVEN(import_message, .id = {{1}}, .from = "bob"), 1),
             INVALID, "not a version 7 UUID");
     REFUSED(CALL(members_add, GIVEN(members_change, IN_GARDEN, .member_count = 1)), INVALID,
-            "members is NULL, but its count is 1");
+            "`members` is NULL");
     NO("member",
        CALL(members_add, GIVEN(members_change, IN_GARDEN, .members = LIST(char *const, "bob", NULL),
                                .member_count = 2)));
@@ -749,7 +758,7 @@ static void what_is_wrong_with_a_column_or_a_range_is_named(void **state)
          GIVEN(row_write, .table = "t", "p", 1, "r", 1, GIVEN(row_column, "c", __VA_ARGS__), 1))
 #define SOME_ROWS(...) GIVEN(row_range, 0, "t", "p", 1, __VA_ARGS__)
     REFUSED(PUTS(.lifetime_s = UINT32_MAX), INVALID, "column c has a TTL of more than ten years");
-    REFUSED(PUTS(.value_bytes = 1), INVALID, "column c has a NULL value with a length");
+    REFUSED(PUTS(.value_bytes = 1), INVALID, "`value` is NULL");
     REFUSED(PUTS(.rule = (enum columba_rule) - 1), INVALID, "column c has an unknown merge rule");
     REFUSED(PUTS(.rule = COLUMBA_RULE_SET + 1), INVALID, "column c has an unknown merge rule");
     REFUSED(PUTS(.rule = COLUMBA_RULE_GREATEST, .lifetime_s = 1), INVALID,
@@ -762,7 +771,7 @@ static void what_is_wrong_with_a_column_or_a_range_is_named(void **state)
 #define ATTEMPT CALL(row_put, &write)
     REFUSED(ATTEMPT, INVALID, "a permanent removal covers the whole row");
     THEN(write.for_good = false, INVALID, "there are no columns to put");
-    THEN(write.column_count = 1, INVALID, "columns is NULL, but its count is 1");
+    THEN(write.column_count = 1, INVALID, "`columns` is NULL");
     THEN((write.columns = three, write.column_count = 3), INVALID, "column b is given twice");
     three[0].value = three[1].value = letters(three[0].value_bytes = three[1].value_bytes = 65536);
     THEN(write.column_count = 2, TOO_LARGE, " bytes, and the limit for a row is 131072");
@@ -778,12 +787,10 @@ static void what_is_wrong_with_a_column_or_a_range_is_named(void **state)
             TOO_LARGE, "the name of a column has at most 64 bytes");
     REFUSED(CALL(row_scan, SOME_ROWS(.to = "b", 1, .cursor = "c", 1, .backwards = true)), INVALID,
             "outside the range");
-    REFUSED(CALL(row_delete_range, SOME_ROWS(.from_bytes = 1)), INVALID,
-            "a bound is NULL, but has a length");
-    REFUSED(CALL(row_delete_range, SOME_ROWS(.to_bytes = 1)), INVALID,
-            "a bound is NULL, but has a length");
-    REFUSED(CALL(row_delete_range, SOME_ROWS(.column_count = 1)), INVALID,
-            "a range removal takes no cursor");
+    REFUSED(CALL(row_delete_range, SOME_ROWS(.from_bytes = 1)), INVALID, "is NULL, but");
+    REFUSED(CALL(row_delete_range, SOME_ROWS(.to_bytes = 1)), INVALID, "is NULL, but");
+    REFUSED(CALL(row_delete_range, SOME_ROWS(.columns = LIST(char *const, "a"), .column_count = 1)),
+            INVALID, "a range removal takes no cursor");
 }
 
 int test_library_requests(void)

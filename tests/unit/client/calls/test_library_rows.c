@@ -181,13 +181,14 @@ static void a_row_is_the_columns_it_has(void **state)
     struct columba_row_write write = a_write();
     write.column_count = 0;
     assert_int_equal(put(&write), COLUMBA_ERROR_INVALID);
-    write.allows_empty = true;
+    write.columns = NULL;
     assert_int_equal(finish(columba_row_delete(client, &write, NULL)), COLUMBA_ERROR_OK);
     write.replaces = true;
     assert_int_equal(finish(columba_row_delete(client, &write, NULL)), COLUMBA_ERROR_INVALID);
     write.replaces = false;
     write.for_good = true;
     assert_int_equal(finish(columba_row_delete(client, &write, NULL)), COLUMBA_ERROR_OK);
+    write.columns = &column;
     write.column_count = 1;
     assert_int_equal(finish(columba_row_delete(client, &write, NULL)), COLUMBA_ERROR_INVALID);
     write = a_write();
@@ -228,6 +229,7 @@ static void a_scan_stays_in_its_range(void **state)
     range.to = "a";
     assert_int_equal(scan(&range), COLUMBA_ERROR_INVALID);
     range.to = NULL;
+    range.to_bytes = 0;
     range.limit = COLUMBA_PAGE_MAX_ROWS + 1;
     assert_int_equal(scan(&range), COLUMBA_ERROR_TOO_LARGE);
     range.limit = 0;
@@ -372,7 +374,7 @@ static void a_bound_without_its_length_removes_nothing(void **state)
     struct columba_row_range range = all;
     range.from = "b";
     ends(columba_row_delete_range(client, &range, NULL), COLUMBA_ERROR_INVALID, "`from`");
-    range.allows_empty = true;
+    range.from = NULL;
     assert_int_equal(finish(columba_row_delete_range(client, &range, NULL)), COLUMBA_ERROR_OK);
     range.to = "c";
     ends(columba_row_delete_range(client, &range, NULL), COLUMBA_ERROR_INVALID, "`to`");
@@ -380,10 +382,11 @@ static void a_bound_without_its_length_removes_nothing(void **state)
     answer_with(MESSAGE_WIDE_READ, (struct message){.type = MESSAGE_WIDE_PAGE});
     range = all;
     range.from = "";
-    assert_int_equal(scan(&range), COLUMBA_ERROR_OK);
+    assert_int_equal(scan(&range), COLUMBA_ERROR_INVALID);
+    range.from = NULL;
     range.to = "c";
     assert_int_equal(scan(&range), COLUMBA_ERROR_INVALID);
-    range.allows_empty = true;
+    range.to = NULL;
     assert_int_equal(scan(&range), COLUMBA_ERROR_OK);
     end();
 }
@@ -404,8 +407,11 @@ static void columns_without_their_count_are_not_taken_for_none(void **state)
          "`columns`");
     ends(columba_row_put_if(client, &put, &has, NULL), COLUMBA_ERROR_INVALID, "`has`");
     ends(columba_row_put_if(client, &put, &lacks, NULL), COLUMBA_ERROR_INVALID, "`lacks`");
-    removal.allows_empty = has.allows_empty = lacks.allows_empty = true;
-    assert_int_equal(finish(columba_row_delete_if(client, &removal, &has, NULL)), COLUMBA_ERROR_OK);
+    removal.columns = has.has = lacks.lacks = NULL;
+    ends(columba_row_delete_if(client, &removal, &has, NULL), COLUMBA_ERROR_INVALID,
+         "condition is empty");
+    assert_int_equal(finish(columba_row_delete_if(client, &removal, &lacks, NULL)),
+                     COLUMBA_ERROR_OK);
     assert_int_equal(finish(columba_row_put_if(client, &put, &lacks, NULL)), COLUMBA_ERROR_OK);
     end();
 }
@@ -536,7 +542,8 @@ static void bounds_cursors_names_and_rows_may_be_as_long_as_is_said(void **state
     }
     const struct columba_row_write write = a_write();
     assert_int_equal(
-        finish(columba_row_put_if(client, &write, &(struct columba_row_condition){0}, NULL)),
+        finish(columba_row_put_if(
+            client, &write, &(struct columba_row_condition){.presence = COLUMBA_ROW_ABSENT}, NULL)),
         COLUMBA_ERROR_OK);
     end();
 }

@@ -446,7 +446,10 @@ static void a_call_that_is_refused_says_what_is_wrong_with_it(void **state)
     assert_names(columba_secure_compare(bob.secure, "", NULL), "conversation");
     struct columba_members_change change = {.conversation = "garden",
                                             .members = (const char *[]){"carl", ""}};
-    assert_names(columba_secure_add(bob.secure, &change, NULL), "no members were given");
+    assert_names(columba_secure_add(bob.secure, &change, NULL), "`member_count` is 0");
+    assert_names(columba_secure_add(
+                     bob.secure, &(struct columba_members_change){.conversation = "garden"}, NULL),
+                 "no members were given");
     change.member_count = 2;
     assert_names(columba_secure_add(bob.secure, &change, NULL), "member");
     assert_says(columba_secure_unlink(bob.secure, "pc", NULL), "bob has no device pc");

@@ -241,7 +241,7 @@ static void an_old_change_is_made_unless_the_same_thing_was_changed_since(void *
     assert_asked(old[2], COLUMBA_OK);
     solo.unix_ms++;
     for (size_t i = 0; i < COUNT_OF(old); i++) {
-        assert_asked(old[i], COLUMBA_OK);
+        assert_asked(old[i], i == 3 ? ERR_INVALID : COLUMBA_OK);
     }
     const struct message_history_row *row = HISTORY(.conversation = club)->rows;
     assert_true(id_is_zero(&row->pinned_by));
