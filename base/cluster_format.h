@@ -20,5 +20,7 @@
 
 /* A feature that needs CLUSTER_FORMAT_MAX gets a gate here, named FEATURE_SINCE. The gate is
  * deleted when CLUSTER_FORMAT_MIN reaches it, which tests/tidy/gates checks. */
+#define EARLIER_EDITS_SINCE 24u
+#define DELETED_MENTIONS_SINCE 24u
 
 #endif

@@ -4,6 +4,10 @@
  *
  *   record  [format u8 = 1][kind u8][message 16][actor's name sized]
  *   edit    [format u8 = 1][number varint][content of content.h, to the end]
+ *   or      [format u8 = 2][lacks some u8][sized: ([timestamp u64][edit sized])*][edit, to the end]
+ *
+ * The second form also holds earlier edits, oldest first, for members who left while one of them
+ * was current. Only nodes see that form.
  *
  * An edit's content is made and sealed by its sender; its number is the coordinator's: one more
  * than that of the edit it found. Edits that raced carry the same number.
@@ -75,6 +79,24 @@ size_t edit_size(const struct edit *edit);
 void edit_encode(const struct edit *edit, uint8_t *out_bytes);
 /* A view into `bytes`; the content is content_decode's to check. ERR_MALFORMED. */
 enum columba_error edit_decode(struct slice bytes, struct edit *out_edit);
+
+/* A stored cell of either form. The edits in it have the first form. */
+struct edit_history {
+    struct slice latest;
+    struct slice earlier;
+    bool lacks_some; /* a member may have read an edit from before all of these */
+};
+
+/* Views into `bytes`. What is malformed comes back as `latest`, for edit_decode to reject. */
+struct edit_history edit_history_decode(struct slice bytes);
+/* Reads the next of `earlier`. False at the end. */
+bool edit_history_next(struct reader *earlier, uint64_t *out_timestamp, struct slice *out_edit);
+/* The bytes that a cell takes beside its edits. */
+#define EDIT_HISTORY_OVERHEAD_BYTES 32u
+/* Writes the cell in which `edit` follows `stored`. The edit that it replaces is kept if its
+ * timestamp is not 0. The oldest ones are left out until the cell fits the writer. */
+void edit_history_write(struct writer *writer, const struct edit_history *stored,
+                        uint64_t replaced_timestamp, const struct edit *edit);
 
 /*
  * A mark: what a reaction or a column holds. [flags u8: 1 sealed][value]; empty: taken back.

@@ -19,6 +19,7 @@
 #include "node/core/coordinator/members/admission.h"
 #include "node/core/coordinator/attempts.h"
 #include "node/core/coordinator/members/blocks.h"
+#include "node/core/coordinator/members/deletion.h"
 #include "node/core/coordinator/members/member_row.h"
 #include "node/core/coordinator/members/fanout.h"
 #include "node/core/coordinator/levels.h"
@@ -94,7 +95,11 @@ static void change_answer(struct core *core, struct op *op)
                                  .membership_version = write_membership_version(core, op)};
     struct change_record record = change_record_of(change);
     fanout_order_of_change(&order, &record, &change->id);
-    fanout_begin(core, op, &order, NULL);
+    if (change->kind == CHANGE_DELETION) {
+        deletion_tell(core, op, &order, change->sent_stamp, NULL);
+    } else {
+        fanout_begin(core, op, &order, NULL);
+    }
 }
 
 static bool may_be_crowded(const struct change *change)

@@ -89,12 +89,16 @@ static struct cell moderation_mark(struct cell cell, const struct cell *record)
 }
 
 struct slice fragment_change(struct core *core, const struct id *message, const struct cell *cell,
-                             const struct id *change, const struct cell *record)
+                             const struct id *change, const struct cell *record,
+                             struct slice mentions)
 {
     COLUMBA_ASSERT(cell->timestamp == record->timestamp); /* a retry finds the one by the other */
     const struct cell marked = moderation_mark(*cell, record);
     struct slice row = cell_row(core, &marked);
-    struct slice record_row = cell_row(core, record);
+    const struct cell record_cells[] = {
+        *record,
+        {.column = COLUMN_CHANGE_MENTIONS, .timestamp = record->timestamp, .value = mentions}};
+    struct slice record_row = cells_row(core, record_cells, mentions.size > 0 ? 2 : 1);
     struct cell pin = {
         .column = COLUMN_PIN_PINNED, .timestamp = cell->timestamp, .value = cell->value};
     bool is_pin = cell->column == COLUMN_MESSAGE_PINNED;

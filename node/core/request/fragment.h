@@ -31,8 +31,9 @@ void fragment_write(struct core *core, struct op *op, const struct partition *pa
                     const struct small_write *small, op_next *done);
 
 /* A message's row with one cell, and the row of the change that made it; of a pin also the row
- * that it is found by. Empty: no memory. */
+ * that it is found by. `mentions` may be empty. Empty: no memory. */
 struct slice fragment_change(struct core *core, const struct id *message, const struct cell *cell,
-                             const struct id *change, const struct cell *record);
+                             const struct id *change, const struct cell *record,
+                             struct slice mentions);
 
 #endif

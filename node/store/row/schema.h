@@ -131,6 +131,7 @@
     X(THREAD, EXPIRES, 1, MAX, 8, 8, NONE)                        /* Unix ms, at the latest */     \
     X(CHANGE, RECORD, 1, FIRST, 0, CHANGE_RECORD_MAX_BYTES, NONE) /* proto/change.h: a record */   \
     X(CHANGE, ACT, 2, FIRST, 0, ACT_MAX_BYTES, NONE)              /* proto/act.h */                \
+    X(CHANGE, MENTIONS, 3, FIRST, 16, 1024, NONE) /* user ids, of a channel's deleted message */   \
     X(HANDSHAKE, COMMIT, 1, FIRST, 0, ROW_CONTENT_MAX_BYTES, NONE)                                 \
     X(USER, NAME, 1, FIRST, 0, NAME_MAX_BYTES, NONE)                                               \
     X(USER, PROFILE, 2, LWW, 0, 16384, NONE)                                                       \

@@ -17,7 +17,8 @@
  * devices:
  *   - neither a device nor a history shows a message or an edit of a time when the guest was out,
  * or a text that is known to be deleted;
- *   - a device is told of every message, edit and deletion since its guest came for the last time.
+ *   - a device is told of every message, edit and deletion since its guest came for the last time,
+ *     and of the deletion of every message that its guest could read.
  */
 #ifndef COLUMBA_SIM_CLUB_H
 #define COLUMBA_SIM_CLUB_H

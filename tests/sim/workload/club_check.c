@@ -315,6 +315,20 @@ static bool must_be_told(const struct club *club, const struct listener *device,
            !may_seem_otherwise(club, message, stay->from_us);
 }
 
+/* A deletion also reaches whoever has left since. */
+static bool could_read(const struct club *club, const struct listener *device,
+                       const struct club_message *message)
+{
+    if (message->known_at_us == NEVER || message->asked_at_us < CLOCKS_US ||
+        message->asked_at_us <= device->known_since_us || club->world->has_wild_clocks) {
+        return false;
+    }
+    const struct person *guest = &club->people[device->user];
+    const struct span *stay =
+        club_span_of(guest, message->asked_at_us - CLOCKS_US, message->known_at_us + CLOCKS_US);
+    return stay != NULL && stay->is_in && is_remembered(guest, stay);
+}
+
 static void told_check(struct club *club, const struct listener *device, uint32_t kind,
                        const struct id *id, uint64_t asked_us)
 {
@@ -339,7 +353,9 @@ void club_told_all(struct club *club, const struct listener *device)
         const struct revision *revision = &club->revisions[i];
         const struct club_message *message = &club->messages[revision->message];
         /* To delete what is over is answered, and nothing is done. */
-        if (revision->outcome == OUTCOME_DONE && must_be_told(club, device, message) &&
+        const bool is_due = must_be_told(club, device, message) ||
+                            (revision->is_deletion && could_read(club, device, message));
+        if (revision->outcome == OUTCOME_DONE && is_due &&
             message_over(club, message, revision->ended_at_us) == OVER_NOT) {
             told_check(club, device, revision->is_deletion ? HAPPENED_DELETION : HAPPENED_CHANGE,
                        revision->is_deletion ? &message->id : &revision->id, revision->asked_at_us);

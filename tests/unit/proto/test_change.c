@@ -71,6 +71,29 @@ static void an_edit_comes_back_as_it_was(void **state)
     assert_int_equal(edit_decode(slice_of(bytes, edit_size(&zeroth)), &read), ERR_MALFORMED);
 }
 
+static void earlier_edits_are_kept_as_far_as_they_fit(void **state)
+{
+    (void)state;
+    static const uint8_t golden[] = {2, 0, 12, 0, 0, 0, 0, 0, 0, 0, 7, 3, 1, 1, 'a', 1, 2, 'b'};
+    uint8_t second[64], third[EDIT_HISTORY_OVERHEAD_BYTES + 8];
+    struct writer writer = writer_of(second, sizeof(second));
+    struct edit_history history = edit_history_decode(slice_of("\1\1a", 3));
+    edit_history_write(&writer, &history, 7, &(struct edit){2, slice_of_text("b")});
+    assert_true(slice_equal(writer_done(&writer), slice_of(golden, sizeof(golden))));
+
+    history = edit_history_decode(writer_done(&writer));
+    writer = writer_of(third, sizeof(third));
+    edit_history_write(&writer, &history, 9, &(struct edit){3, slice_of_text("c")});
+    history = edit_history_decode(writer_done(&writer));
+    struct reader earlier = reader_of(history.earlier);
+    uint64_t timestamp;
+    struct slice kept;
+    assert_true(history.lacks_some && slice_equal(history.latest, slice_of("\1\3c", 3)));
+    assert_true(edit_history_next(&earlier, &timestamp, &kept));
+    assert_true(timestamp == 9 && slice_equal(kept, slice_of("\1\2b", 3)));
+    assert_false(edit_history_next(&earlier, &timestamp, &kept));
+}
+
 static void marks_are_read_one_after_the_other(void **state)
 {
     (void)state;
@@ -181,6 +204,7 @@ int main(void)
         cmocka_unit_test(a_record_comes_back_as_it_was),
         cmocka_unit_test(a_record_names_its_kind_and_somebody),
         cmocka_unit_test(an_edit_comes_back_as_it_was),
+        cmocka_unit_test(earlier_edits_are_kept_as_far_as_they_fit),
         cmocka_unit_test(marks_are_read_one_after_the_other),
         cmocka_unit_test(marks_come_back_as_they_were_written),
         cmocka_unit_test(a_mark_has_a_key_of_its_kind_and_no_flag_that_is_not_known),

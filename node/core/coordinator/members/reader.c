@@ -60,14 +60,31 @@ static bool row_is_whole(struct slice windows, struct slice row)
     return is_whole;
 }
 
-/* A row has its first text and its newest edit. Where the reader may not see that edit, and there
- * were others, the first text may have been replaced before the reader left, or even came. */
+/* Of an edit that the reader may not see: turns the cell into the last one that the reader could
+ * read. False: there is none, or it was not kept. */
+static bool edit_rewind(struct slice windows, struct cell *cell)
+{
+    struct reader earlier = reader_of(edit_history_decode(cell->value).earlier);
+    uint64_t timestamp;
+    struct slice edit;
+    bool is_found = false;
+    while (edit_history_next(&earlier, &timestamp, &edit)) {
+        if (reading_includes(windows, timestamp)) {
+            cell->timestamp = timestamp;
+            cell->value = edit;
+            is_found = true;
+        }
+    }
+    return is_found;
+}
+
+/* The first text is no substitute: it may have been replaced before the reader left, or even came.
+ */
 static bool text_is_lost(struct slice windows, struct slice row)
 {
     struct cell cell;
-    struct edit edit;
     return row_find(row, COLUMN_MESSAGE_EDITED, &cell) && !cell_is_shown(windows, &cell) &&
-           edit_decode(cell.value, &edit) == COLUMBA_OK && edit.number > 1;
+           edit_history_decode(cell.value).lacks_some && !edit_rewind(windows, &cell);
 }
 
 enum columba_error reader_sees(struct op *op, struct slice windows, struct packed_row *row)
@@ -81,9 +98,7 @@ enum columba_error reader_sees(struct op *op, struct slice windows, struct packe
     if (row_is_whole(windows, row->row)) {
         return COLUMBA_OK;
     }
-    if (text_is_lost(windows, row->row)) {
-        return ERR_UNKNOWN_MESSAGE;
-    }
+    const bool is_lost = text_is_lost(windows, row->row);
     uint8_t *buffer = op_allocate(op, row->row.size);
     struct row_reader reader;
     struct row_writer shown;
@@ -96,7 +111,11 @@ enum columba_error reader_sees(struct op *op, struct slice windows, struct packe
     }
     row_writer_init(&shown, buffer, row->row.size);
     while (row_reader_next(&reader, &cell)) {
-        if (cell_is_shown(windows, &cell)) {
+        if (is_lost && cell.column == COLUMN_MESSAGE_CONTENT) {
+            cell.value.size = 0; /* it is shown as undecided */
+        }
+        if (cell_is_shown(windows, &cell) ||
+            (cell.column == COLUMN_MESSAGE_EDITED && edit_rewind(windows, &cell))) {
             row_writer_cell(&shown, &cell);
         }
     }

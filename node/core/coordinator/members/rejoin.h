@@ -1,14 +1,12 @@
 /*
- * A member who returns. Only current members are notified of a deletion, so the inbox of a user who
- * was out still counts what was deleted meanwhile. The coordinator of the addition looks these
- * messages up and records them as deleted in the inbox.
+ * A member who returns. Deletions reach former members (deletion.h), but an inbox from an import or
+ * an older data directory may still count what was deleted while its user was out. The coordinator
+ * of the addition looks these messages up and records them as deleted in the inbox.
  *
  *   for each returning user: inbox row read -> its unread messages read -> deleted ones written
  *                                                ^-------------------------------'
  *
- * It runs after the addition is stored: an earlier deletion is found here, and a later one is
- * fanned out to the user. It is best effort. After a failure the count stays too high until the
- * user reads the conversation.
+ * It runs after the addition is stored, and is best effort.
  */
 #ifndef COLUMBA_NODE_CORE_COORDINATOR_REJOIN_H
 #define COLUMBA_NODE_CORE_COORDINATOR_REJOIN_H

@@ -101,6 +101,9 @@ static void fields_write(struct writer *writer, uint8_t table, struct slice row)
         struct record_field field = {cell.column, cell.timestamp, cell.expires_at_ms, cell.subkey,
                                      cell.value};
         struct field_buffers buffers;
+        if (column != NULL && column->value == FORM_EDIT) {
+            field.value = edit_history_decode(field.value).latest;
+        }
         if (column != NULL) {
             field_convert(column, 0, &field, &buffers);
             record_field_encode(writer, &field);

@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "node/core/coordinator/members/act_tell.h"
+#include "node/core/coordinator/members/deletion.h"
 #include "node/core/coordinator/members/fanout.h"
 #include "node/core/coordinator/members/heir.h"
 #include "node/core/coordinator/members/reader.h"
@@ -165,11 +166,14 @@ static bool is_there_or_gone(const struct core *core, const struct op *op)
 
 static void takeover_message_read(struct core *core, struct op *op)
 {
-    if (op->status.error == COLUMBA_OK && is_there_or_gone(core, op) && order_complete(op)) {
-        fanout_begin(core, op, op->request, takeover_fanned_out);
-        return;
+    const struct fanout_order *order = op->request;
+    if (op->status.error != COLUMBA_OK || !is_there_or_gone(core, op) || !order_complete(op)) {
+        takeover_give_up(core, op);
+    } else if (order->kind == HAPPENED_DELETION) {
+        deletion_tell(core, op, order, 0, takeover_fanned_out);
+    } else {
+        fanout_begin(core, op, order, takeover_fanned_out);
     }
-    takeover_give_up(core, op);
 }
 
 /* The row is on a quorum when it has been read: what one replica had is repaired. */
@@ -225,6 +229,11 @@ static void takeover_change_read(struct core *core, struct op *op)
         return;
     }
     order->stamp = cell.timestamp;
+    if (row_find(row.row, COLUMN_CHANGE_MENTIONS, &cell) &&
+        !fanout_mentions_keep(op, cell.value, &order->conversation, &order->mentions)) {
+        takeover_give_up(core, op);
+        return;
+    }
     fanout_order_of_change(order, &record, &order->message);
     row_read(core, op, TABLE_MESSAGE, &record.message, takeover_message_read);
 }

@@ -391,12 +391,13 @@ static void who_has_left_reads(void)
     column.change.content = slice_of("\0v", 2);
     done(N1, column);
     const struct message late = done(N1, sending("club", "ann", "too late"));
-    done(N1, changing(CHANGE_EDIT, &sends[0], "ann")); /* the text that he saw is gone */
+    done(N1, changing(CHANGE_EDIT, &sends[0], "ann"));
     done(N1, changing(CHANGE_EDIT, &sends[1], "ann"));
     done(N1, changing(CHANGE_DELETION, &sends[3], "ann"));
     done(N1, changing(CHANGE_DELETION, &late, "ann"));
     const struct message_history *page = history_for("ben", "club");
-    assert_int_equal(page->row_count, 3);
+    assert_int_equal(page->row_count, 4);
+    assert_int_equal(page->rows[3].edit_number, 1);
     for (unsigned i = 0; i < 3; i++) {
         assert_true(id_equal(&page->rows[i].message, &sends[3 - i].send.message));
         assert_int_equal(page->rows[i].is_deleted, i == 0);
