@@ -134,6 +134,7 @@ static bool batch_forget(struct core *core, struct erase_batch *batch)
     batch->notes = (struct erase_notes){0};
     batch->round = (struct erase_stage){0};
     batch->pass.held.count = 0;
+    batch->pass.sweep.unread = (struct erase_unread){0};
     memset(batch->pass.sweep.counts, 0, sizeof(batch->pass.sweep.counts));
     return true;
 }

@@ -183,8 +183,7 @@ static bool partition_find(const struct core *core, struct step *step, const str
     return step->sweep->mode == SWEEP_HIDING || partition_is_here(&core->cluster, &step->partition);
 }
 
-/* A message id has only 32 bits of its sender. Testing every unread id against a whole batch would
- * be slow and hit other users' messages, so a batch relies on what hiding has corrected. */
+/* A batch corrects the counts from its subjects' memberships instead (erase_unread.h). */
 static bool corrects_unread(const struct erase_sweep *sweep, uint8_t table)
 {
     if (sweep->mode == SWEEP_BATCH || sweep->set.all->scope != ERASE_USER_AND_MESSAGES) {
@@ -271,7 +270,44 @@ static void mutations_write(struct core *core, struct op *op)
     }
 }
 
-enum row_verdict { ROW_PASSED, ROW_OF_NEXT_STEP, ROW_NEEDS_REMOVAL };
+/* One replica does it for all, unless the row is not erased yet: that replica may lack it. */
+static bool needs_recount(const struct core *core, const struct erase_sweep *sweep,
+                          const struct row_key *key, struct slice row)
+{
+    if (sweep->mode != SWEEP_BATCH || key->table != TABLE_MEMBER) {
+        return false;
+    }
+    const struct id user = clustering_to_id(TABLE_MEMBER, key->clustering);
+    if (erasure_scope_of(&sweep->set, &user) != ERASE_USER_AND_MESSAGES ||
+        erasure_scope_of(&sweep->set, &key->partition) != 0) {
+        return false;
+    }
+    const struct partition partition = partition_conversation(&core->cluster, &key->partition);
+    const int own = partition_position(&core->cluster, &partition, core->config.self);
+    const struct erase_unread *unread = &sweep->unread;
+    const bool is_done = unread->state == UNREAD_DONE && id_equal(&unread->sender, &user) &&
+                         id_equal(&unread->conversation, &key->partition);
+    return !is_done && (own == 0 || (own > 0 && !row_is_erased(row)));
+}
+
+static void recount_stepped(struct core *core, struct op *op)
+{
+    struct erase_sweep *sweep = ((const struct step *)op->request)->sweep;
+    erase_op_end(core, op, sweep, op->status.error);
+    sweep_pace(core, sweep);
+}
+
+static void recount_step(struct core *core, struct op *op, const struct row_key *key)
+{
+    struct erase_unread *unread = &((const struct step *)op->request)->sweep->unread;
+    const struct id user = clustering_to_id(TABLE_MEMBER, key->clustering);
+    if (!id_equal(&unread->sender, &user) || !id_equal(&unread->conversation, &key->partition)) {
+        *unread = (struct erase_unread){.conversation = key->partition, .sender = user};
+    }
+    erase_unread_step(core, op, unread, recount_stepped);
+}
+
+enum row_verdict { ROW_PASSED, ROW_OF_NEXT_STEP, ROW_NEEDS_REMOVAL, ROW_NEEDS_RECOUNT };
 
 static enum row_verdict row_sweep(struct core *core, struct step *step, const struct row_key *key,
                                   struct slice row)
@@ -283,6 +319,9 @@ static enum row_verdict row_sweep(struct core *core, struct step *step, const st
         key->token != step->partition.token || !id_equal(&key->partition, &step->partition.id);
     if (row.size == 0 || !id_is_zero(&step->mark.message) || (has_mutations && is_elsewhere)) {
         return ROW_OF_NEXT_STEP;
+    }
+    if (needs_recount(core, sweep, key, row)) {
+        return step->rows > 0 ? ROW_OF_NEXT_STEP : ROW_NEEDS_RECOUNT;
     }
     struct packed_row mutation = {key->table, slice_of(key->clustering, key->clustering_size),
                                   mutation_of(core, step, key, row)};
@@ -327,6 +366,10 @@ static void chunk_sweep(struct core *core, struct op *op, struct slice chunk, ui
         const enum row_verdict verdict = row_sweep(core, step, &key, row);
         if (verdict == ROW_NEEDS_REMOVAL) {
             removal_begin(core, op, &key, row);
+            return;
+        }
+        if (verdict == ROW_NEEDS_RECOUNT) {
+            recount_step(core, op, &key);
             return;
         }
         if (verdict == ROW_OF_NEXT_STEP) {

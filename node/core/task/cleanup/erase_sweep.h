@@ -9,6 +9,7 @@
 
 #include "base/pacer.h"
 #include "node/core/machine/op.h"
+#include "node/core/task/cleanup/erase_unread.h"
 #include "node/core/task/cleanup/erasure.h"
 #include "node/core/task/cleanup/token_ranges.h"
 
@@ -63,6 +64,7 @@ struct erase_sweep {
     uint64_t version; /* of the conversation row that was passed last */
     struct id left;   /* the conversation from which a user was removed last */
     struct id leaver;
+    struct erase_unread unread; /* SWEEP_BATCH: of the last membership of a subject */
 };
 
 static inline bool erase_sweep_is_done(const struct erase_sweep *sweep)

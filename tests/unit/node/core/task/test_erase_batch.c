@@ -32,6 +32,7 @@
 
 static struct race_world *world;
 static unsigned answers;
+static uint32_t unread; /* in the last inbox that was read */
 
 static struct erase_batch *batch_of(uint16_t node)
 {
@@ -195,6 +196,12 @@ static void answered(void *context, uint64_t call, const struct message *message
     if (message->type == MESSAGE_STATUS) {
         assert_int_equal(message->status.error, COLUMBA_OK);
     }
+    if (message->type == MESSAGE_INBOX) {
+        unread = 0;
+        for (uint32_t i = 0; i < message->inbox.row_count; i++) {
+            unread += message->inbox.rows[i].unread;
+        }
+    }
     answers++;
 }
 
@@ -329,6 +336,31 @@ static void a_write_behind_the_scan_is_erased(void **state)
     stores_were_read_once();
 }
 
+static uint32_t unread_of_ann(void)
+{
+    call(&(struct message){.type = MESSAGE_INBOX_READ,
+                           .inbox_read.user = id_of_name(ID_USER, slice_of_text("ann"))});
+    return unread;
+}
+
+static void messages_that_only_the_sweep_finds_stop_counting_as_unread(void **state)
+{
+    (void)state;
+    run_until(is_half_scanned);
+    subject_writes_late();
+    assert_int_equal(unread_of_ann(), 1);
+    only_the_subject_is_erased();
+    assert_int_equal(unread_of_ann(), 0);
+}
+
+static void they_also_stop_counting_in_a_channel(void **state)
+{
+    for (uint16_t node = 0; node < RACE_NODES; node++) {
+        race_core(world, node)->config.fanout_members_max = 1;
+    }
+    messages_that_only_the_sweep_finds_stop_counting_as_unread(state);
+}
+
 static void a_new_core_notes_its_first_write_and_a_crash_keeps_the_note(void **state)
 {
     (void)state;
@@ -393,6 +425,8 @@ int main(void)
         TEST(ring_changes_cause_no_second_scan),
         TEST(a_node_that_does_not_report_delays_no_other_scan),
         TEST(a_write_behind_the_scan_is_erased),
+        TEST(messages_that_only_the_sweep_finds_stop_counting_as_unread),
+        TEST(they_also_stop_counting_in_a_channel),
         TEST(a_new_core_notes_its_first_write_and_a_crash_keeps_the_note),
         TEST(a_scan_that_was_saved_without_notes_is_repeated),
         TEST(a_rebuild_discards_the_progress),
