@@ -72,6 +72,15 @@ static struct id choice_id(const struct core *core, uint64_t stamp, uint64_t lea
     return id;
 }
 
+/* A replica that has missed a conversation's only messages must still list it under this choice.
+ * The cell loses against that of any change of members. */
+static bool needs_listing(const struct message_inbox_set *set)
+{
+    return ((set->choices & INBOX_CHOICE_PINNED) != 0 && set->is_pinned) ||
+           ((set->choices & INBOX_CHOICE_ARCHIVED) != 0 && set->is_archived) ||
+           ((set->choices & INBOX_CHOICE_MARKED_UNREAD) != 0 && set->is_marked_unread);
+}
+
 static void choices_read(struct core *core, struct op *op)
 {
     if (op->status.error != COLUMBA_OK) {
@@ -80,12 +89,19 @@ static void choices_read(struct core *core, struct op *op)
     }
     const struct message_inbox_set *set = op->request;
     uint8_t muted_until[8];
-    struct cell cells[CHOICES];
+    static const uint8_t is_in = INBOX_IS_IN;
+    struct cell all[1 + CHOICES] = {
+        {.column = COLUMN_INBOX_MEMBERSHIP, .value = slice_of(&is_in, 1)}};
+    struct cell *cells = all + 1;
     unsigned count = cells_make(set, muted_until, cells);
     const struct call_time *call = &((const struct choosing *)op->request)->call;
     if (!call_order_stamp_cells(core, op, call, read_first_row(op), cells, count)) {
         op_finish(core, op);
         return;
+    }
+    if (needs_listing(set)) {
+        cells = all;
+        count++;
     }
     const uint64_t tick = hlc_next(&core->hlc, core->unix_ms);
     uint64_t stamp = 0;
