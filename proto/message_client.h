@@ -438,6 +438,7 @@ struct message_history_read {
     bool only_pinned; /* then newest first */
     struct id replies_to; /* only its replies; zero: all messages */
     bool with_reply_counts;
+    struct id device; /* the reader's, whose events begin no later than this read; zero: none */
 };
 #define HISTORY_READ_FIELDS(F)                                                                     \
     F(NAMED, conversation)                                                                         \
@@ -450,7 +451,7 @@ struct message_history_read {
     F(U32, type)                                                                                   \
     F(BOOL, without_deleted)                                                                       \
     F(NAMED, reader)                                                                               \
-    F(BOOL, only_pinned) F(ID, replies_to) F(BOOL, with_reply_counts)
+    F(BOOL, only_pinned) F(ID, replies_to) F(BOOL, with_reply_counts) F(ID, device)
 
 /* Counting reads the replies, so it stops here. */
 #define REPLY_COUNT_MAX 1000u
@@ -514,12 +515,14 @@ struct message_inbox_read {
     uint32_t list;
     bool with_previews;     /* then at most PREVIEWS_MAX rows */
     struct id conversation; /* only this one; zero: all */
+    struct id device;       /* whose events begin no later than this read; zero: none */
 };
 #define INBOX_READ_FIELDS(F)                                                                       \
     F(NAMED, user)                                                                                 \
     F(NAMED, after)                                                                                \
     F(U32, limit)                                                                                  \
-    F(U32, consistency) F(ID, after_last) F(U32, list) F(BOOL, with_previews) F(NAMED, conversation)
+    F(U32, consistency)                                                                            \
+    F(ID, after_last) F(U32, list) F(BOOL, with_previews) F(NAMED, conversation) F(ID, device)
 
 struct message_inbox_row {
     struct id conversation;

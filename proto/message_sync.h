@@ -76,6 +76,10 @@ struct message_sync {
     struct slice name; /* the device's */
     bool was_placed;   /* the session began without a cursor: the nodes said where */
     bool waits_long;   /* an empty response may take SYNC_WAIT_MAX_MS instead of 15 s */
+    /* A new device begins at its first load of the inbox or a history, not at the end of the logs
+     * (node/core/coordinator/sync/first_load.h). */
+    bool follows_loads;
+    uint64_t loaded_ms; /* the Unix time of a load that named no device; 0: there was none */
 };
 #define SYNC_FIELDS(F)                                                                             \
     F(NAMED, user)                                                                                 \
@@ -84,7 +88,9 @@ struct message_sync {
     F(BOOL, has_cursor)                                                                            \
     F(ROWS, positions, position_count, POSITIONS_MAX, position, Position)                          \
     F(U32, limit)                                                                                  \
-    F(BOOL, is_last) F(BOOL, has_waited) F(BYTES, name) F(BOOL, was_placed) F(BOOL, waits_long)
+    F(BOOL, is_last)                                                                               \
+    F(BOOL, has_waited)                                                                            \
+    F(BYTES, name) F(BOOL, was_placed) F(BOOL, waits_long) F(BOOL, follows_loads) F(U64, loaded_ms)
 
 struct message_sync_event {
     uint32_t kind; /* enum happening */

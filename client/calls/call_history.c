@@ -1,3 +1,4 @@
+#include "client/calls/first_load.h"
 #include "client/runtime/library.h"
 #include "proto/change.h"
 #include "proto/content.h"
@@ -454,6 +455,7 @@ static void history_submit(struct columba_future *future, const struct columba_h
     if (!question_make(future, read, &question)) {
         return;
     }
+    question.device = call_load_device(future, question.reader);
     if (read->around != NULL || read->at_ms != 0) {
         /* Of a time: before all ids of its millisecond. */
         struct id middle = {{0}};

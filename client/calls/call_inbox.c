@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "client/calls/first_load.h"
 #include "client/runtime/library.h"
 #include "proto/change.h"
 #include "proto/pair.h"
@@ -465,6 +466,7 @@ static void inbox_submit(struct columba_future *future, const struct columba_inb
                                                             .consistency = future->consistency,
                                                             .list = (uint32_t)read->list,
                                                             .with_previews = read->with_previews}};
+    part->request.message.inbox_read.device = call_load_device(future, id);
     if (read->conversation != NULL) {
         part->request.message.inbox_read.conversation = conversation;
     }

@@ -42,6 +42,7 @@ struct columba_session {
     struct alarm renewal;          /* session_renew */
     uint64_t asked_ms;             /* for its first page */
     bool was_answered;
+    bool ignores_loads;
     bool is_idle; /* the last page was complete and empty */
     struct delivered delivered;
     char *device_name;
@@ -295,6 +296,9 @@ static void page_hand_out(struct columba_future *future)
     session->has_told_gap = page->has_gap;
     session->has_told_unfollowed = session->has_told_unfollowed || page->has_unfollowed;
     session->places = page->places;
+    if (!session->has_cursor) {
+        loads_poll_end(&session->client->loads, &session->user, &session->device);
+    }
     session->has_cursor = true;
     session->was_answered = true;
     session->is_idle = session->was_complete && page->count == 0;
@@ -333,6 +337,12 @@ static void page_finish(struct columba_future *future)
 void session_open_by(struct columba_session *session, struct session_opener *opener)
 {
     session->opener = opener;
+    session_ignore_loads(session); /* a new device cannot decrypt earlier messages */
+}
+
+void session_ignore_loads(struct columba_session *session)
+{
+    session->ignores_loads = true;
 }
 
 struct columba_session_event *session_events(struct session_opener *opener, size_t *out_count)
@@ -551,6 +561,20 @@ static bool may_wait_long(const struct session_page *page)
            session->opener == NULL && !session->has_told_unfollowed;
 }
 
+/* By the nodes' time; 0: the client has loaded nothing for the user. */
+static uint64_t first_load_unix_ms(struct columba_session *session)
+{
+    struct columba_client *client = session->client;
+    const uint64_t first_ms = loads_poll_begin(&client->loads, &session->user, &session->device);
+    if (first_ms == 0) {
+        return 0;
+    }
+    const uint64_t now_ms = library_now(client);
+    const uint64_t age_ms = now_ms > first_ms ? now_ms - first_ms : 0;
+    const uint64_t unix_ms = client_unix_ms(client->core);
+    return unix_ms > age_ms ? unix_ms - age_ms : 1;
+}
+
 static void page_ask(struct columba_future *future)
 {
     const struct session_page *page = future->state;
@@ -581,6 +605,10 @@ static void page_ask(struct columba_future *future)
                                                       .is_last = is_last,
                                                       .name = slice_of_text(session->device_name),
                                                       .was_placed = session->was_placed}};
+    if (!session->has_cursor && !session->ignores_loads) {
+        part->request.message.sync.follows_loads = true;
+        part->request.message.sync.loaded_ms = first_load_unix_ms(session);
+    }
     if (may_wait_long(page)) {
         part->request.message.sync.waits_long = true;
         part->request.attempt_timeout_ms = LONG_ATTEMPT_TIMEOUT_MS;
@@ -637,6 +665,9 @@ static struct columba_future *session_ask(struct columba_session *session,
 
 void session_forget(struct columba_session *session)
 {
+    if (!session->has_cursor) {
+        loads_poll_end(&session->client->loads, &session->user, &session->device);
+    }
     alarm_clear(&session->renewal);
     session->asking = NULL;
     if (session->opener != NULL) {
@@ -655,6 +686,7 @@ void session_restart(struct columba_session *session)
                                         .user = session->user,
                                         .device = session->device,
                                         .was_placed = true,
+                                        .ignores_loads = session->ignores_loads,
                                         .delivered = session->delivered,
                                         .device_name = session->device_name,
                                         .watched = session->watched,

@@ -38,6 +38,7 @@
 #include "client/include/columba_trace.h"
 #include "client/runtime/arguments.h"
 #include "client/runtime/host.h"
+#include "client/runtime/loads.h"
 #include "proto/codec.h"
 #include "proto/delegation.h"
 #include "proto/encryption.h"
@@ -268,6 +269,7 @@ struct columba_client {
     struct list alarms;    /* that are set */
     uint64_t last_session; /* a device's later sessions have greater numbers */
     struct id last_own_id; /* of columba_message_id_next */
+    struct loads loads;
     struct resolver resolver;
     struct list connecting;  /* sockets that have another address to try */
     struct socket **sockets; /* by the core's connection number; NULL: not open */

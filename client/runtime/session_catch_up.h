@@ -7,5 +7,8 @@
 /* Between two pages. The session keeps its position, but the nodes take it for a new one: they
  * answer at once, and its pages are incomplete until it has caught up again. */
 void session_catch_up(struct columba_session *session);
+/* Before the first page. A new device begins at the end of the logs, whatever was loaded before,
+ * because the caller loads again once the session is complete. */
+void session_ignore_loads(struct columba_session *session);
 
 #endif

@@ -505,6 +505,9 @@ static bool session_begin(struct columba_store *store, struct columba_error_info
             ? columba_session_open(store->client, &open, error)
             : secure_session_begin(store->secure,
                                    slice_of(follower->cursor, follower->cursor_bytes), error);
+    if (follower->session != NULL) {
+        session_ignore_loads(follower->session);
+    }
     return follower->session != NULL;
 }
 

@@ -18,6 +18,9 @@ static struct columba_future *inbox_start(struct call *call, const void *input)
         .with_titles = true,
         .conversation = input_optional(request->conversation),
     };
+    /* Also with an administrator's token, the device's events must begin at this call. */
+    call->options.as_user = call->claims.user;
+    call->options.as_device = call->claims.device;
     return input_is_valid(call) ? columba_inbox(call->client, &read, &call->options.call) : NULL;
 }
 

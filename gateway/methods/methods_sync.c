@@ -67,17 +67,25 @@ static struct session *session_at(struct call *call, struct sync_cursor cursor)
         .text =
             "a newer Sync of this device has replaced this one; give each client its own device",
     };
+    /* A call with a cursor may be a late copy, so the client that still waits must try again. */
+    static const struct columba_error_info interrupted = {
+        .code = COLUMBA_ERROR_UNAVAILABLE,
+        .retryable = true,
+        .text = "another Sync of this device has interrupted this one; try again",
+    };
+    const bool has_cursor = cursor.position.size > 0;
     struct sessions *sessions = &call->gateway->sessions;
     struct session *session = sessions_find(sessions, &call->claims);
     if (session != NULL && session->waiting == NULL && session->page_tag == cursor.page_tag) {
         return session;
     }
     if (session != NULL) {
-        session_end(call->gateway, session, &displaced);
+        session_end(call->gateway, session, has_cursor ? &interrupted : &displaced);
     }
     session = sessions_open(sessions, &call->claims, cursor.position, &call->status);
     if (session != NULL) {
         session->skips_empty_pages = cursor.flags & CURSOR_REOPENED;
+        session->began_at_cursor = has_cursor;
     }
     return session;
 }
@@ -107,7 +115,8 @@ static void sync_fail(struct call *call)
 {
     /* A cached session may have been displaced by this very client's attempt on another gateway.
      * Only the client knows whether it still wants the session, and a retry says so. */
-    if (call->status.cause == COLUMBA_ERROR_DISPLACED && call->session->page_tag != 0) {
+    if (call->status.cause == COLUMBA_ERROR_DISPLACED &&
+        (call->session->page_tag != 0 || call->session->began_at_cursor)) {
         status_fail(&call->status, STATUS_UNAVAILABLE,
                     "the device's session has moved to another gateway; try again");
     }

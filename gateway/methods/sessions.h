@@ -24,6 +24,7 @@ struct session {
     struct call *waiting; /* NULL between calls */
     uint64_t idle_since_ms;
     uint64_t page_tag; /* names the last page given out; 0: none yet */
+    bool began_at_cursor;
     bool is_first_page;
     bool skips_empty_pages; /* until it has caught up */
 };

@@ -36,6 +36,7 @@ void core_config_defaults(struct core_config *out_config)
         .sessions_max = 1u << 16,
         .log_retention_ms = UINT64_C(30) * 24 * 3600 * 1000,
         .trim_round_ms = 60000,
+        .log_kept_min_ms = 20 * 60000,
         .trim_first_ms = 10000,
         .takeover_delay_ms = 5000,
         .takeover_lost_ms = 200,

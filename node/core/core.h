@@ -87,6 +87,8 @@ struct core_config {
         followed_max; /* channels that a session tells of, and an inbox: FOLLOWED_MAX or less */
     /* Users' logs keep what a device has not confirmed for so long. */
     uint64_t log_retention_ms;
+    /* They keep every row for so long, for devices that have not synced yet. */
+    uint32_t log_kept_min_ms;
     uint32_t trim_round_ms; /* between two rounds through them */
     /* From a start to the first round, at most. A node that is never up for long would else keep
      * all it has, give it to whoever is rebuilt, and that one to every device. */

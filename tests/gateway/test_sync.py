@@ -122,6 +122,21 @@ class Sync(Case):
         eventually(lambda: User(ann.name).attempt("Sync", url) and first.done())
         self.assert_error(first.result(), 409, "aborted")
 
+    def test_a_late_copy_of_a_sync_only_makes_the_waiting_one_retry(self):
+        url, ann = self.gateway().url, User(unique("ann"))
+        first = self.waiting(ann, url)
+        self.background(lambda: ann.attempt("Sync", url, cursor=ann.cursor))
+        self.assert_error(first.result(), 503, "unavailable", "interrupted")
+
+    def test_a_message_between_a_load_and_the_first_sync_arrives(self):
+        other = self.gateway().url
+        for method in ("GetInbox", "GetHistory"):
+            ann, ben, room = self.group()
+            ben.call(method, **({"conversation": room} if method == "GetHistory" else {}))
+            sent = ann.call("Send", conversation=room, text="in between")
+            eventually(lambda ben=ben: ben.call("GetInbox")["entries"][0].get("unread"))
+            self.assert_has(ben.event("MESSAGE", other), **sent)
+
     def test_a_shutdown_sends_waiting_devices_elsewhere(self):
         gateway = self.gateway()
         waiting = self.waiting(User(unique("ann")), gateway.url)

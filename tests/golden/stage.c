@@ -283,6 +283,7 @@ static void core_begin(struct stage *stage, uint16_t node)
     COLUMBA_ASSERT(error == COLUMBA_OK);
     config.seed = node;
     config.trim_first_ms = config.trim_round_ms; /* few scenes are about it */
+    config.log_kept_min_ms = 0;
     config.fanout_members_max = stage->limits.group_max;
     config.wakes_devices = stage->limits.wakes_devices;
     if (stage->limits.followed_max != 0) {

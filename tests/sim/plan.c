@@ -394,4 +394,5 @@ void world_plan_draw(struct world *world)
     plan_circle(world);
     plan_stutter(world);
     plan->core.trim_round_ms = has_listeners ? TRIM_ROUND_MS : plan->core.trim_round_ms;
+    plan->core.log_kept_min_ms = 0; /* it would outlast the run, and hide what trimming does */
 }

@@ -21,6 +21,7 @@
 #include "node/core/coordinator/members/reader.h"
 #include "node/core/coordinator/members/reading.h"
 #include "node/core/coordinator/read/shared_read.h"
+#include "node/core/coordinator/sync/first_load.h"
 #include "node/core/machine/answer.h"
 #include "node/core/machine/clock.h"
 #include "node/core/request/begin.h"
@@ -362,6 +363,13 @@ static void history_admitted(struct core *core, struct op *op)
     history_look(core, op);
 }
 
+static void history_admit(struct core *core, struct op *op)
+{
+    const struct message_history_read *asked = &((const struct history *)op->request)->asked;
+    admission_begin(core, op, &asked->conversation, &asked->reader, ADMIT_READING,
+                    history_admitted);
+}
+
 void request_history_read(struct core *core, const struct event *event)
 {
     const struct message_history_read *request = &event->request.message->history_read;
@@ -382,8 +390,8 @@ void request_history_read(struct core *core, const struct event *event)
                                 .limit = page_limit(request->limit, HISTORY_ROWS_DEFAULT)};
     history->asked.reader = request_reader(event, &request->reader);
     if (!id_is_zero(&history->asked.reader)) {
-        admission_begin(core, op, &request->conversation, &history->asked.reader, ADMIT_READING,
-                        history_admitted);
+        first_load_note(core, op,
+                        (struct load_note){history->asked.reader, request->device, history_admit});
         return;
     }
     history_look(core, op);

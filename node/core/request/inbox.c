@@ -13,6 +13,7 @@
 #include "node/core/coordinator/messages/previews.h"
 #include "node/core/coordinator/read/read.h"
 #include "node/core/coordinator/read/read_activity.h"
+#include "node/core/coordinator/sync/first_load.h"
 #include "node/core/machine/answer.h"
 #include "node/core/machine/clock.h"
 #include "node/core/request/begin.h"
@@ -269,11 +270,12 @@ static void previews_ask(struct core *core, struct op *op)
 
 static void page_ask(struct core *core, struct op *op);
 
-/* One that is asked for may stand behind all the channels. */
+/* One that is asked for may stand behind all the channels. A replica that has a pin may lack the
+ * newest message and list it last, so the pinned ones are merged whole. */
 static uint32_t rows_wanted(const struct inbox *inbox)
 {
     COLUMBA_ASSERT(inbox->limit > 0 && inbox->limit <= PAGE_MAX_ROWS);
-    if (!id_is_zero(&inbox->conversation)) {
+    if (!id_is_zero(&inbox->conversation) || inbox->list == ACTIVITY_PINNED) {
         return PAGE_MAX_ROWS;
     }
     bool looks_through = inbox->list == ACTIVITY_UNREAD && inbox->limit < UNREAD_ROWS_MIN;
@@ -408,9 +410,6 @@ void request_inbox_read(struct core *core, const struct event *event)
     }
     inbox->after = activity_place_of(&request->after_last, &request->after);
     inbox->has_after = !id_is_zero(&request->after);
-    if (id_is_zero(&inbox->conversation)) {
-        page_ask(core, op);
-    } else {
-        one_ask(core, op);
-    }
+    op_next *ask = id_is_zero(&inbox->conversation) ? page_ask : one_ask;
+    first_load_note(core, op, (struct load_note){request->user, request->device, ask});
 }

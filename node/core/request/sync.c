@@ -42,6 +42,16 @@ static const char *sync_problem(const struct core *core, const struct message_sy
                : NULL;
 }
 
+/* A client's clock can be set back, so a poll that only seems older gets an error that is retried,
+ * and only while the other one is open. One connection keeps its order by itself. */
+static bool is_late_copy(const struct session *session, const struct event *event)
+{
+    const bool has_poll = session->asking != 0 || session->connection != 0;
+    return has_poll && session->number == event->request.message->sync.session &&
+           session->asked_on != 0 && session->asked_on != event->request.connection &&
+           event->clock != 0 && event->clock < session->asked_at;
+}
+
 void request_sync(struct core *core, const struct event *event)
 {
     struct message_sync request = event->request.message->sync;
@@ -61,9 +71,13 @@ void request_sync(struct core *core, const struct event *event)
         request_reject(core, event, ERR_DISPLACED, NULL);
         return;
     }
+    if (now != NULL && is_late_copy(now, event)) {
+        request_reject(core, event, ERR_OVERLOADED, "a later poll of this session is open");
+        return;
+    }
     request.limit = request.limit == 0 ? SYNC_EVENTS_MAX : request.limit;
     struct op *op = request_begin(core, event, 0, sizeof(struct sync));
     if (op != NULL) {
-        sync_begin(core, op, &request);
+        sync_begin(core, op, &request, event->clock);
     }
 }

@@ -423,12 +423,27 @@ static bool tells_without_moving(const struct listener *listener,
     return does;
 }
 
+static bool ends_live_session(const struct listener *listener, const struct message *answer)
+{
+    if (answer == NULL || answer->type != MESSAGE_STATUS) {
+        return false;
+    }
+    return answer->status.error == ERR_CANCELLED ||
+           (answer->status.error == ERR_DISPLACED &&
+            listener->asked_session == listener->newest_session);
+}
+
 static void answered(void *context, const struct message *answer)
 {
     struct listener *listener = context;
     listener->is_asking = false;
     if (listener->world->is_over) {
         return;
+    }
+    if (ends_live_session(listener, answer)) {
+        findings_add(&listener->world->findings,
+                     "the newest session of a device of user %u is ended with %s", listener->user,
+                     error_name(answer->status.error));
     }
     if (answer != NULL && answer->type == MESSAGE_STATUS && answer->status.error == ERR_UNLINKED) {
         unlinked_take(listener);
@@ -498,6 +513,10 @@ static void listener_ask(struct listener *listener)
                                          .was_placed = listener->was_placed};
     request.sync.waits_long = listener->waits_long;
     listener->limit = request.sync.limit;
+    listener->asked_session = listener->session;
+    if (listener->session > listener->newest_session) {
+        listener->newest_session = listener->session;
+    }
     confirmations_note(listener);
     uint64_t silent_us = world_now_us(listener->world) - listener->asked_us;
     silent_us = silent_us > ASK_TIMEOUT_US ? silent_us - ASK_TIMEOUT_US : 0;

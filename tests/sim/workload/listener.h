@@ -11,6 +11,9 @@
  * everything last longer ago than logs are kept. What a guest of the club is told, the club judges
  * (club.h).
  *
+ * Only a newer session ends a poll with an error that clients do not retry. A late copy of an
+ * earlier poll (faults/copies.h) does not.
+ *
  * Where devices are unlinked: it is told so only if its user asked for that, and in each session
  * that it opens once that was acknowledged. Sooner or later it takes another name, and is a new
  * device.
@@ -60,6 +63,8 @@ struct listener {
     bool is_shut_out;        /* this session was opened when it was unlinked … */
     bool must_be_refused;    /* … and the question under way is of such a one */
     uint64_t session;
+    uint64_t asked_session;  /* of the question under way */
+    uint64_t newest_session; /* the greatest that has asked */
     uint16_t host;
     bool is_asking;
     bool is_away;

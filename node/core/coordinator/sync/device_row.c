@@ -2,6 +2,7 @@
 
 #include "base/bytes.h"
 #include "base/cursor.h"
+#include "base/hlc.h"
 #include "node/store/row/erased.h"
 #include "node/store/row/schema.h"
 
@@ -21,6 +22,7 @@ static void cell_show(const struct cell *cell, struct device_row *row)
         break;
     case COLUMN_POSITION_NAME:
         row->name = cell->value;
+        row->loaded_ms = hlc_unix_ms(cell->timestamp);
         break;
     case COLUMN_POSITION_UNLINKED:
         row->unlinked_ms = reader_u64(&reader);

@@ -16,6 +16,8 @@
 /* A device that is there is heard at least this often, twice over: one that is not has gone without
  * a word. */
 #define DEVICE_AWAY_MS 150000u
+/* So long ago that the device's next session reports a gap. */
+#define DEVICE_NEVER_CAUGHT_UP_MS 1u
 
 struct device_row {
     struct id device;
@@ -24,6 +26,7 @@ struct device_row {
     uint64_t seen_ms;
     uint64_t caught_up_ms; /* when it had everything last; 0: never */
     uint64_t unlinked_ms;  /* 0: never */
+    uint64_t loaded_ms;    /* first_load.h; 0: no load preceded its first session */
     bool is_there;         /* it said no goodbye */
     bool has_lapsed;       /* … but stopped polling, so no session knows a later time */
 };

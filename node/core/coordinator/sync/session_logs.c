@@ -197,6 +197,23 @@ void session_logs_settle(const struct core *core, struct session *session)
     }
 }
 
+static void log_rewind(struct session_log *log, uint64_t since_ms)
+{
+    for (unsigned i = 0; i < log->position_count; i++) {
+        log->positions[i] = (struct session_position){.sequence = since_ms};
+    }
+}
+
+void session_logs_rewind(struct session *session, uint64_t since_ms)
+{
+    COLUMBA_ASSERT(session->must_store && since_ms != UINT64_MAX);
+    log_rewind(&session->log, since_ms);
+    list_for_each(at, &session->follows)
+    {
+        log_rewind(&follow_at(at)->log, since_ms);
+    }
+}
+
 /* Has the device what the last answer told it of a channel? If not, it is where it was before. */
 static bool channel_confirm(struct core *core, struct session *session,
                             const struct message_sync *request)

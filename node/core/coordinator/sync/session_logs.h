@@ -54,6 +54,8 @@ bool session_logs_confirm(struct core *core, struct session *session,
  * end that is found then may lie behind events that the device has not got. So that log is read
  * from this time on, and the device may be told of something a little older once. */
 void session_logs_settle(const struct core *core, struct session *session);
+/* A new device begins at this Unix time in all of its logs. */
+void session_logs_rewind(struct session *session, uint64_t since_ms);
 /* Of a channel that the user has left all may have been read, but not all is told. */
 void session_follow_reopen(struct follow *follow);
 /* The log's events leave the queue: it is being read, and has them. */

@@ -1,9 +1,12 @@
 #include "node/core/coordinator/sync/sync.h"
 
+#include <sys/param.h>
+
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "node/core/coordinator/peer_answer.h"
 #include "node/core/coordinator/sync/cut_off.h"
+#include "node/core/coordinator/sync/first_load.h"
 #include "node/core/coordinator/sync/session_logs.h"
 #include "node/core/machine/answer.h"
 #include "node/core/machine/peer_status.h"
@@ -375,6 +378,7 @@ static void sync_park(struct core *core, struct op *op, struct session *session)
 
 static void first_stored(struct core *core, struct op *op)
 {
+    const struct sync *sync = op->request;
     struct session *session = sync_session(core, op);
     op_phase_next(op);
     if (session == NULL || op->status.error != COLUMBA_OK) {
@@ -383,8 +387,30 @@ static void first_stored(struct core *core, struct op *op)
     }
     COLUMBA_ASSERT(session->must_store);
     session->must_store = false;
+    if (sync->loaded_ms != 0 && !session->has_gap) {
+        session_restart(session);
+        sync_next(core, op);
+        return;
+    }
     session->is_complete = true;
     sync_answer(core, op, session, 0);
+}
+
+static void first_load_found(struct core *core, struct op *op)
+{
+    const struct sync *sync = op->request;
+    struct session *session = sync_session(core, op);
+    op_phase_next(op);
+    if (session == NULL || op->status.error != COLUMBA_OK) {
+        sync_refuse(core, op, session, session == NULL ? ERR_DISPLACED : op->status.error);
+        return;
+    }
+    if (sync->loaded_ms != 0 && first_load_is_covered(core, sync->loaded_ms)) {
+        session_logs_rewind(session, MIN(sync->loaded_ms, core->unix_ms));
+    } else if (sync->loaded_ms != 0) {
+        session->has_gap = true;
+    }
+    sync_device_store(core, op, session, true, first_stored);
 }
 
 static void sync_wait(struct core *core, struct op *op, struct session *session)
@@ -423,8 +449,13 @@ static void sync_complete(struct core *core, struct op *op, struct session *sess
         return;
     }
     if (session->must_store) {
+        const struct sync *sync = op->request;
         session_logs_settle(core, session);
-        sync_device_store(core, op, session, true, first_stored);
+        if (sync->follows_loads) {
+            sync_first_load_find(core, op, first_load_found);
+        } else {
+            sync_device_store(core, op, session, true, first_stored);
+        }
         return;
     }
     session->is_complete = true;
@@ -559,7 +590,8 @@ static struct session *session_take(struct core *core, struct op *op,
     if (session->asking != 0) {
         session_restart(session); /* what that question has taken is lost with it */
     }
-    session_unpark(core, session, ERR_CANCELLED); /* the device asks anew */
+    /* The poll that arrives last may be the late copy. Only a client that still waits retries. */
+    session_interrupt(core, session);
     list_remove(&session->in_order);
     session->asking = op_reference(op);
     session->asked_on = op->connection;
@@ -643,7 +675,8 @@ static bool was_elsewhere(const struct core *core, const struct session *session
     return request->has_cursor && (was_new || session_logs_are_passed(core, session, request));
 }
 
-void sync_begin(struct core *core, struct op *op, const struct message_sync *request)
+void sync_begin(struct core *core, struct op *op, const struct message_sync *request,
+                uint64_t clock)
 {
     COLUMBA_ASSERT(request->limit > 0 && request->limit <= SYNC_EVENTS_MAX);
     COLUMBA_ASSERT(op->connection != 0); /* who waits is answered there */
@@ -655,6 +688,10 @@ void sync_begin(struct core *core, struct op *op, const struct message_sync *req
                           .was_placed = request->was_placed,
                           .is_last = request->is_last,
                           .must_answer = request->has_waited};
+    if (request->follows_loads && !request->has_cursor) {
+        sync->follows_loads = true;
+        sync->loaded_ms = request->loaded_ms;
+    }
     struct session *session =
         op_keep(op, request->name, &sync->name) ? session_take(core, op, request) : NULL;
     if (session == NULL) {
@@ -662,6 +699,7 @@ void sync_begin(struct core *core, struct op *op, const struct message_sync *req
         sync_refuse(core, op, NULL, ERR_OVERLOADED);
         return;
     }
+    session->asked_at = clock;
     if (cut_off_check(core, session, &op->status)) { /* before a read that could only time out */
         sync_refuse(core, op, session, op->status.error);
         return;

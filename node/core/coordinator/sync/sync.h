@@ -42,11 +42,13 @@ struct sync {
     struct id user;
     struct id device;
     uint64_t number;
-    struct slice name; /* the device's */
-    bool has_cursor;   /* the device said where it is … */
-    bool was_placed;   /* … and had it from the nodes, in this session */
-    bool is_last;      /* the session ends */
-    bool must_answer;  /* its time is over */
+    struct slice name;  /* the device's */
+    bool has_cursor;    /* the device said where it is … */
+    bool was_placed;    /* … and had it from the nodes, in this session */
+    bool is_last;       /* the session ends */
+    bool must_answer;   /* its time is over */
+    bool follows_loads; /* first_load.h */
+    uint64_t loaded_ms; /* 0: there was no load */
     /* Which log is being read, or was; it is there as long as sync_session finds the session. */
     struct session_log *log;
     bool is_channel; /* of a channel is told what happened … */
@@ -74,8 +76,9 @@ struct sync {
     op_next *stored;
 };
 
-/* op->request is a struct sync, and the session is there. */
-void sync_begin(struct core *core, struct op *op, const struct message_sync *request);
+/* op->request is a struct sync, and the session is there. `clock`: on the request's frame. */
+void sync_begin(struct core *core, struct op *op, const struct message_sync *request,
+                uint64_t clock);
 /* A batch is durable, or the turn ends in which events came that can be told (sessions.has_news):
  * those who wait for them are answered. */
 void sync_go_on(struct core *core);
@@ -106,6 +109,8 @@ struct message_sync_event *sync_content_show(struct core *core, const struct syn
 struct session *sync_session(struct core *core, const struct op *op);
 /* What the device's row knows, into the session; done with op->status, which may be UNLINKED. */
 void sync_device_load(struct core *core, struct op *op, op_next *done);
+/* Reads a new device's row again, for sync->loaded_ms; done with op->status. */
+void sync_first_load_find(struct core *core, struct op *op, op_next *done);
 /* With each question: has the device had everything within the time for which events are kept? One
  * that listens may lag for longer, too. */
 void sync_gap_find(const struct core *core, struct session *session);

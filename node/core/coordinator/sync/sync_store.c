@@ -8,7 +8,7 @@
 #include "base/cursor.h"
 #include "base/hlc.h"
 #include "node/core/coordinator/sync/device_row.h"
-#include "node/core/coordinator/read/read.h"
+#include "node/core/coordinator/read/read_one.h"
 #include "node/core/coordinator/sync/sync.h"
 #include "node/core/coordinator/write.h"
 #include "node/core/machine/suspension.h"
@@ -163,6 +163,32 @@ void sync_device_load(struct core *core, struct op *op, op_next *done)
     }
 }
 
+static void first_load_read(struct core *core, struct op *op)
+{
+    struct sync *sync = op->request;
+    struct device_row row = {.seen_ms = 0};
+    if (op->status.error == COLUMBA_OK) {
+        const struct packed_row packed = {.clustering = slice_of(sync->device.bytes, ID_BYTES),
+                                          .row = read_first_row(op)};
+        (void)device_row_show(&packed, &row);
+    }
+    if (device_is_linked(&row)) {
+        /* Another attempt has placed the device meanwhile, and the retry continues from there. */
+        op->status = (struct message_status){.error = ERR_OVERLOADED};
+    } else if (row.loaded_ms != 0 && (sync->loaded_ms == 0 || row.loaded_ms < sync->loaded_ms)) {
+        sync->loaded_ms = row.loaded_ms;
+    }
+    sync->stored(core, op);
+}
+
+void sync_first_load_find(struct core *core, struct op *op, op_next *done)
+{
+    struct sync *sync = op->request;
+    sync->stored = done;
+    read_user_row(core, op, &sync->user, TABLE_POSITION, &sync->device,
+                  cluster_device_level(&core->cluster, &sync->user), first_load_read);
+}
+
 /* ---- written ---- */
 
 /* `follow`: NULL: the log is the user's. */
@@ -219,7 +245,9 @@ static struct slice row_make(struct core *core, const struct session *session, s
     /* One that is new lacks nothing either; it may never be stored again. */
     bool is_caught_up = has_everything(session) || (session->must_store && is_there);
     if (is_caught_up) {
-        bytes_put_u64_be(caught_up, core->unix_ms);
+        /* A gap after its first load must be found again if the response is lost. */
+        const bool has_load_gap = session->must_store && session->has_gap && !session->had_cursor;
+        bytes_put_u64_be(caught_up, has_load_gap ? DEVICE_NEVER_CAUGHT_UP_MS : core->unix_ms);
         row_writer_cell(&row, &(struct cell){.column = COLUMN_POSITION_CAUGHT_UP,
                                              .value = slice_of(caught_up, sizeof(caught_up))});
     }

@@ -59,6 +59,8 @@ void sessions_clear(struct sessions *sessions, struct memory *memory)
     follows_clear(&sessions->follows, memory);
     memory_release(memory, sessions->buckets);
     sessions->buckets = NULL;
+    memory_release(memory, sessions->loaded);
+    sessions->loaded = NULL;
 }
 
 static struct session **bucket_of(const struct sessions *sessions, const struct id *user)
@@ -195,6 +197,16 @@ void session_unpark(struct core *core, struct session *session, enum columba_err
     list_remove(&session->in_order);
 }
 
+void session_interrupt(struct core *core, struct session *session)
+{
+    struct op *poll = op_find_running(core, session->asking);
+    if (poll != NULL && poll->connection != 0) {
+        core_refuse(core, poll->connection, poll->request_id, ERR_OVERLOADED, NULL);
+        poll->connection = 0;
+    }
+    session_unpark(core, session, ERR_OVERLOADED);
+}
+
 void session_remove(struct core *core, struct session *session, enum columba_error error)
 {
     struct sessions *sessions = &core->sessions;
@@ -241,11 +253,7 @@ static void sessions_reopen(struct core *core, const struct id *user)
     all->unlink_batch = core->batch.open;
     for (struct session *open = session_of_user(all, user, NULL); open != NULL;
          open = session_of_user(all, user, NULL)) {
-        struct op *request = op_find_running(core, open->asking);
-        if (request != NULL) {
-            core_refuse(core, request->connection, request->request_id, ERR_OVERLOADED, NULL);
-            request->connection = 0;
-        }
+        session_interrupt(core, open);
         session_remove(core, open, ERR_OVERLOADED);
     }
 }

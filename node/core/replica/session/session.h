@@ -106,6 +106,7 @@ struct session {
     uint64_t request_id;
     bool is_traced;    /* that request */
     uint64_t asked_on; /* the connection of the last request; 0: it has closed */
+    uint64_t asked_at; /* the client's clock on that request; 0: it had none */
     uint64_t compared_ms;
     uint64_t stored_ms;
     uint64_t stored_unix_ms;
@@ -145,6 +146,8 @@ struct sessions {
     struct session **buckets; /* by the user; NULL: nobody ever listened */
     uint32_t bucket_count;
     uint32_t count;
+    /* Hashes of devices whose first load is stored, two for each bucket; NULL: none yet. */
+    uint64_t *loaded;
     struct list parked;
     struct list idle;
     struct list disconnected;
@@ -186,6 +189,8 @@ void session_store_soon(struct session *session);
 void signal_end(struct core *core, struct session *session, struct signal *signal);
 /* From now on it is in this one of the lists that are ordered by time. */
 void session_rest(struct core *core, struct session *session, struct list *order);
+/* Answers the poll that waits or runs, if there is one, with an error that clients retry. */
+void session_interrupt(struct core *core, struct session *session);
 /* Whoever is parked is answered with this. */
 void session_unpark(struct core *core, struct session *session, enum columba_error error);
 

@@ -91,7 +91,13 @@ static uint64_t confirmed_by_all(struct core *core, const struct op *op, const s
 
 static bool may_go(const struct core *core, const struct trim_row *row, uint64_t confirmed)
 {
-    return row->sequence <= confirmed || (row->unix_ms != 0 && is_long_ago(core, row->unix_ms));
+    /* A device that has loaded its inbox may be about to sync for the first time. A time that lies
+     * far ahead must not keep a row. */
+    const uint64_t kept_ms = core->config.log_kept_min_ms;
+    const bool is_young =
+        row->unix_ms + kept_ms > core->unix_ms && row->unix_ms < core->unix_ms + kept_ms;
+    return (row->sequence <= confirmed && !is_young) ||
+           (row->unix_ms != 0 && is_long_ago(core, row->unix_ms));
 }
 
 /* Rounds have missed it for a quarter of the retention, as when restarts keep cutting them short.

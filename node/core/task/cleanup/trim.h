@@ -1,7 +1,7 @@
 /*
  * Trimming: users' logs are gone through, a user at a time, all day long. A row goes when every
- * linked device of its user has confirmed more, or some time after the retention; a user without
- * devices keeps none.
+ * linked device of its user has confirmed more, or some time after the retention. A user without
+ * devices keeps only the rows of the last log_kept_min_ms, as everybody does.
  *
  * Which devices there are is a quorum's word, never this replica's alone: it may have missed the
  * one that still needs the row. A device that comes back after the retention is told of the gap

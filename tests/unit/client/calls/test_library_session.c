@@ -546,6 +546,46 @@ static void so_many_are_watched_and_none_is_dropped_while_a_page_is_under_way(vo
     close_all();
 }
 
+/* The nodes' response does not matter. */
+static void inbox_load(const char *user)
+{
+    (void)finish(columba_inbox(client, &(struct columba_inbox_read){.user = user}, NULL));
+}
+
+static void the_first_poll_says_when_its_user_was_first_loaded(void **state)
+{
+    (void)state;
+    const char *const users[] = {"bob", "alice"};
+    for (unsigned i = 0; i < 2; i++) {
+        open_with(NULL, 0);
+        inbox_load(users[i]);
+        for (unsigned poll = 0; poll < 2; poll++) {
+            columba_future_destroy(done(columba_session_next(session, NULL)));
+            const struct message_sync sync = last_asked(MESSAGE_SYNC).sync;
+            assert_int_equal(sync.follows_loads, poll == 0);
+            assert_int_equal(sync.loaded_ms != 0, poll == 0 && i == 0);
+        }
+        close_all();
+    }
+}
+
+static void a_load_names_the_device_only_while_its_first_poll_is_in_flight(void **state)
+{
+    (void)state;
+    const struct id phone = id_of_name(ID_DEVICE, slice_of_text("phone"));
+    open_with(NULL, 0);
+    inbox_load("alice"); /* now the client knows the time, and a poll leaves at once */
+    struct columba_future *poll = columba_session_next(session, NULL);
+    for (unsigned i = 0; i < 2; i++) {
+        inbox_load("bob");
+        const struct id named = last_asked(MESSAGE_INBOX_READ).inbox_read.device;
+        assert_true(i == 0 ? id_equal(&named, &phone) : id_is_zero(&named));
+        (void)done(poll);
+    }
+    columba_future_destroy(poll);
+    close_all();
+}
+
 static void nodes_hear_whether_a_device_has_a_cursor_and_when_it_goes(void **state)
 {
     (void)state;
@@ -770,6 +810,8 @@ int main(void)
         cmocka_unit_test(who_has_come_is_told_although_the_page_that_heard_of_it_has_failed),
         cmocka_unit_test(only_an_idle_session_without_timeout_or_watched_users_polls_long),
         cmocka_unit_test(so_many_are_watched_and_none_is_dropped_while_a_page_is_under_way),
+        cmocka_unit_test(the_first_poll_says_when_its_user_was_first_loaded),
+        cmocka_unit_test(a_load_names_the_device_only_while_its_first_poll_is_in_flight),
         cmocka_unit_test(nodes_hear_whether_a_device_has_a_cursor_and_when_it_goes),
         cmocka_unit_test(only_a_message_of_somebody_else_is_marked_as_delivered),
         cmocka_unit_test(a_cursor_has_all_places_of_its_page_for_the_next_session),

@@ -195,6 +195,7 @@ int world_prepare(void **state)
     core_config_defaults(&settings);
     stage_tables_shrink(&settings);
     settings.repair_bytes_per_s = 0;
+    settings.log_kept_min_ms = 0;
     settings.notes_acts = true;
     return 0;
 }

@@ -189,6 +189,7 @@ int test_coordinator_channels(void);
 int test_coordinator_devices(void);
 int test_coordinator_excess(void);
 int test_coordinator_inbox(void);
+int test_coordinator_absences(void);
 int test_coordinator_idle(void);
 int test_coordinator_node(void);
 int test_coordinator_purges(void);

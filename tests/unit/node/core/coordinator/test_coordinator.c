@@ -578,5 +578,5 @@ int main(void)
            test_coordinator_races() + test_coordinator_refusals() + test_coordinator_places() +
            test_coordinator_edges() + test_coordinator_clocks() + test_coordinator_rings() +
            test_coordinator_excess() + test_coordinator_inbox() + test_coordinator_idle() +
-           test_coordinator_rights();
+           test_coordinator_rights() + test_coordinator_absences();
 }

@@ -588,7 +588,7 @@ static void a_question_ends_the_one_that_waits_and_need_not_wait_itself(void **s
     again.sync.has_waited = true;
     const uint64_t asked = post(N2, again);
     stage_wait(world.stage, 1);
-    assert_int_equal(error_of(answer_to(ben.asked)), ERR_CANCELLED);
+    assert_int_equal(error_of(answer_to(ben.asked)), ERR_OVERLOADED);
     assert_int_equal(error_of(answer_to(asked)), COLUMBA_OK);
     stage_wait(world.stage, SESSION_IDLE_MS - SECOND);
     done(N2, inbox_of("ben"));
@@ -631,8 +631,9 @@ static bool ben_asks_twice(unsigned step, bool has_moved, bool is_new, uint64_t 
     (void)device_step(&ben);
     stage_node_release(world.stage, N1);
     stage_node_release(world.stage, N3);
-    const enum columba_error error = first == 0 ? ERR_CANCELLED : error_of(answer_to(first));
-    assert_true(error == ERR_DISPLACED || (error == ERR_CANCELLED && (first == 0 || later == 0)));
+    if (first != 0) {
+        assert_int_equal(error_of(answer_to(first)), later == 0 ? ERR_OVERLOADED : ERR_DISPLACED);
+    }
     assert_true(is_new || (ben_has(&sends[0]) && ben_has(&sends[1])));
     device_listen(&ben);
     assert_true(ben.last->is_complete && ben_gets("news"));

@@ -4,6 +4,7 @@
 
 #include "base/hlc.h"
 #include "node/core/coordinator/sync/device_row.h"
+#include "node/core/coordinator/sync/device_row.h"
 #include "node/core/coordinator/sync/disconnect.h"
 #include "node/core/state.h"
 
@@ -161,6 +162,8 @@ static void time_check(const struct core *core, uint8_t table, const struct cell
     } else if (IS(POSITION, SEEN) && cell->value.data[DEVICE_SEEN_BYTES - 1] == DEVICE_HAS_GONE &&
                first != core->unix_ms) {
         assert_in_range(first, 1, core->unix_ms - DISCONNECT_GRACE_MS); /* likewise */
+    } else if (IS(POSITION, CAUGHT_UP) && first == DEVICE_NEVER_CAUGHT_UP_MS) {
+        assert_true(core->sessions.count > 0);
     } else if (IS(POSITION, UNLINKED) || IS(POSITION, CAUGHT_UP) || IS(POSITION, SEEN) ||
                (IS(MEMBER, LEFT_AT) && first != 0)) {
         assert_int_equal(first, core->unix_ms);

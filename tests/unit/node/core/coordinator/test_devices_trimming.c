@@ -318,15 +318,16 @@ static void a_farewell_that_another_question_overtakes_is_refused(void **state)
     device_sync(&phone, 0);
     phone.session = race_unix_ms(scene.world) << 16;
     assert_true(device_ask(&phone, 0, false));
-    struct device again = phone;
+    const struct message again = {.type = MESSAGE_SYNC,
+                                  .sync = {.user = scene.user,
+                                           .device = phone.id,
+                                           .session = phone.session,
+                                           .name = slice_of_text(phone.name)}};
     device_begin(&phone, 0, true);
-    uint64_t farewell = scene.call;
-    device_begin(&again, 0, false);
-    scene.call = farewell;
-    scene.asking = &phone;
+    race_ask(scene.world, 0, scene.call + 1, &again);
     race_settle(scene.world);
     assert_true(phone.is_answered);
-    assert_int_equal(phone.error, ERR_DISPLACED);
+    assert_int_equal(phone.error, ERR_OVERLOADED);
 }
 
 int test_devices_trimming(void)

@@ -511,6 +511,7 @@ void solo_open(unsigned nodes, unsigned factor)
     /* Nothing is done in the background that a test has not asked for. */
     config->repair_bytes_per_s = config->garbage_round_ms = 0;
     config->trim_first_ms = config->trim_round_ms = UINT32_MAX;
+    config->log_kept_min_ms = 0;
 }
 
 void solo_start(void)

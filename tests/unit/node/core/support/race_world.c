@@ -454,6 +454,7 @@ static void player_start(struct race_world *world, uint16_t node)
     struct player *player = &world->players[node];
     struct core_config config;
     core_config_defaults(&config);
+    config.log_kept_min_ms = 0;
     config.self = node;
     config.handles = world->options.handles;
     config.start_count = ++player->life;
