@@ -273,8 +273,8 @@ static void login_options_add(struct option_table *table, struct serve_options *
         {"jwt-audience-claim", 0, POPT_ARG_STRING, &options->rules.audience_claim, 0,
          "claim that names the audience (default aud)", "NAME"},
         {"jwt-scope-claim", 0, POPT_ARG_STRING, &options->rules.scope_claim, 0,
-         "claim that grants columba:admin and columba:backend (default scope); a dot leads into an "
-         "object",
+         "claim that grants columba:admin and columba:backend (default: scope or columba_scope "
+         "with --jwt-key, and none for a provider); a dot leads into an object",
          "NAME"},
         {"jwt-auth-time-claim", 0, POPT_ARG_STRING, &options->rules.auth_time_claim, 0,
          "claim with the time of the sign-in, which a new device needs after an unlink (default "

@@ -293,7 +293,7 @@ static bool is_public(const struct jws_algorithm *algorithm)
 
 static bool signature_check(const struct jws_keys *keys, const struct jws_set *set,
                             const json_t *header, struct slice input, const char *encoded,
-                            struct status *status)
+                            bool *out_is_own, struct status *status)
 {
     const struct jws_algorithm *algorithm = algorithm_of(header);
     uint8_t signature[JWS_MAX_BYTES];
@@ -303,9 +303,11 @@ static bool signature_check(const struct jws_keys *keys, const struct jws_set *s
                                              NULL, &size, NULL, BASE64URL) == 0;
     for (unsigned i = 0; is_base64 && algorithm == keys->algorithm && i < keys->count; i++) {
         if (key_verify(&keys->keys[i], keys->algorithm, input, slice_of(signature, size))) {
+            *out_is_own = true;
             return true;
         }
     }
+    *out_is_own = false;
     const enum status_code code = is_base64 && set != NULL && is_public(algorithm)
                                       ? set_verify(set, header, input, slice_of(signature, size))
                                       : STATUS_UNAUTHENTICATED;
@@ -344,7 +346,7 @@ static bool header_check(const struct jws_keys *keys, const struct jws_set *set,
 }
 
 json_t *jws_verify(const struct jws_keys *keys, const struct jws_set *set, const char *token,
-                   struct status *status)
+                   bool *out_is_own, struct status *status)
 {
     const char *first_dot = strchr(token, '.');
     const char *last_dot = strrchr(token, '.');
@@ -357,7 +359,7 @@ json_t *jws_verify(const struct jws_keys *keys, const struct jws_set *set, const
     const bool is_signed =
         header != NULL && header_check(keys, set, header, status) &&
         signature_check(keys, set, header, slice_of(token, (size_t)(last_dot - token)),
-                        last_dot + 1, status);
+                        last_dot + 1, out_is_own, status);
     json_decref(header);
     return is_signed ? part_parse(first_dot + 1, last_dot, status) : NULL;
 }

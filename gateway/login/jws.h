@@ -55,9 +55,10 @@ bool jws_set_add(struct jws_set *set, const char *kid, const char *algorithm, gn
 void jws_set_clear(struct jws_set *set);
 
 /* The payload of a correctly signed token, which the caller owns. `set` may be NULL. NULL: see
- * `status`, which is NOT_FOUND if a newer set could have the token's key. */
+ * `status`, which is NOT_FOUND if a newer set could have the token's key. `out_is_own`: it was
+ * signed with one of `keys`, and not by the provider. */
 json_t *jws_verify(const struct jws_keys *keys, const struct jws_set *set, const char *token,
-                   struct status *status);
+                   bool *out_is_own, struct status *status);
 /* Signs with the first key, for HS256. False: the payload is too large. */
 bool jws_sign(const struct jws_keys *keys, const json_t *payload, char out_token[JWS_MAX_BYTES]);
 

@@ -176,6 +176,18 @@ static bool has_scope(const json_t *scopes, const char *wanted)
     return claim_has(scopes, wanted);
 }
 
+/* Some providers copy what a client asks for into a claim, so only the operator can tell which of
+ * a provider's claims to trust. */
+static bool has_right(struct login_rules rules, const json_t *payload, bool is_own,
+                      const char *scope)
+{
+    if (rules.scope_claim != NULL) {
+        return has_scope(claim_find(payload, rules.scope_claim), scope);
+    }
+    return is_own && (has_scope(json_object_get(payload, "scope"), scope) ||
+                      has_scope(json_object_get(payload, "columba_scope"), scope));
+}
+
 static bool times_read(const json_t *payload, struct verified_token *token, struct status *status)
 {
     const json_t *expires = json_object_get(payload, "exp");
@@ -192,11 +204,11 @@ static bool times_read(const json_t *payload, struct verified_token *token, stru
 }
 
 static json_t *payload_verify(const struct login *login, const char *text, const uint8_t *hash,
-                              struct status *status)
+                              bool *out_is_own, struct status *status)
 {
     struct login_provider *provider = login->provider;
     json_t *payload =
-        jws_verify(login->keys, provider == NULL ? NULL : &provider->set, text, status);
+        jws_verify(login->keys, provider == NULL ? NULL : &provider->set, text, out_is_own, status);
     if (payload != NULL || provider == NULL || status->code != STATUS_NOT_FOUND) {
         return payload;
     }
@@ -213,14 +225,13 @@ static json_t *payload_verify(const struct login *login, const char *text, const
 static bool token_verify(struct login *login, const char *text, struct verified_token *token,
                          struct status *status)
 {
-    json_t *payload = payload_verify(login, text, token->hash, status);
+    bool is_own = false;
+    json_t *payload = payload_verify(login, text, token->hash, &is_own, status);
     const bool is_valid = payload != NULL && rules_check(payload, login->rules, status) &&
                           times_read(payload, token, status) &&
                           (!token->has_names || names_read(login, payload, &token->claims, status));
-    const char *scope_claim = login->rules.scope_claim;
-    const json_t *scopes = claim_find(payload, scope_claim != NULL ? scope_claim : "scope");
-    token->is_backend = has_scope(scopes, LOGIN_BACKEND_SCOPE);
-    token->claims.is_admin = has_scope(scopes, LOGIN_ADMIN_SCOPE);
+    token->is_backend = has_right(login->rules, payload, is_own, LOGIN_BACKEND_SCOPE);
+    token->claims.is_admin = has_right(login->rules, payload, is_own, LOGIN_ADMIN_SCOPE);
     json_decref(payload);
     return is_valid;
 }
@@ -314,7 +325,11 @@ bool login_check_backend(struct login *login, const char *authorization, uint64_
     if (token == NULL) {
         return false;
     }
+    const bool ignores_provider = login->provider != NULL && login->rules.scope_claim == NULL;
     return token->is_backend ||
            status_fail(status, STATUS_PERMISSION_DENIED,
-                       "this method needs a token with the scope " LOGIN_BACKEND_SCOPE);
+                       "this method needs a token with the scope " LOGIN_BACKEND_SCOPE "%s",
+                       ignores_provider ? "; a provider's token has no rights unless the gateway's "
+                                          "--jwt-scope-claim names their claim"
+                                        : "");
 }

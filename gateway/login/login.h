@@ -27,7 +27,7 @@ struct login_rules {
     char *user_claim;      /* NULL: sub */
     char *device_claim;    /* NULL: did */
     char *audience_claim;  /* NULL: aud */
-    char *scope_claim;     /* NULL: scope */
+    char *scope_claim;     /* NULL: scope and columba_scope, but not of a provider's token */
     char *auth_time_claim; /* NULL: auth_time, fva or iat */
 };
 

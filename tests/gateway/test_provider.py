@@ -110,7 +110,8 @@ class RealProvider(Case):
         old, new = Key("RS256"), Key("RS256")
         provider = self.start(old)
         options = ["--oidc-issuer", self.issuer,
-                   "--jwt-audience=urn:chat", "--jwt-user-claim=handle", "--jwt-device-claim=sid"]
+                   "--jwt-audience=urn:chat", "--jwt-user-claim=handle", "--jwt-device-claim=sid",
+                   "--jwt-scope-claim=scope"]
         url = self.gateway(*options).url
         eventually(lambda: fetch("/readyz", url=url).status == 200)
         ann, ben = self.log_in("ann"), self.log_in("ben")
@@ -306,10 +307,26 @@ class KeySets(Case):
         for claims in shape.rejected:
             self.assertEqual(ask("GetIdentity", claims).status, 401, claims)
         self.assertEqual(ask("ListUsers", {}, service=BACKEND).status, 403)
+        asked_for = {"scope": "columba:backend"}
+        self.assertEqual(ask("ListUsers", asked_for, service=BACKEND).status, 403)
         if shape.backend:
             self.assertEqual(ask("ListUsers", shape.backend, service=BACKEND).status, 200)
-            asked_for = {"scope": "columba:backend"}
-            self.assertEqual(ask("ListUsers", asked_for, service=BACKEND).status, 403)
+
+    def test_a_providers_claim_grants_rights_only_if_the_operator_names_it(self) -> None:
+        key, room = Key(), json.dumps({"conversation": self.group()[2]})
+        options = *self.serve(key.jwk()).options, "--jwt-key", CLUSTER / "gateway.secret"
+        for named in None, "scope", "roles":
+            url = self.gateway(*options, *[f"--jwt-scope-claim={named}"] * bool(named)).url
+            self.assertEqual(final_status(key.token(), url), 200)
+            for claim in "scope", "columba_scope", "roles":
+                claims = {"sub": "eve", "iss": "us", claim: "openid columba:admin columba:backend"}
+                is_usual = named is None and claim != "roles"
+                for bearer, has_rights in [(key.token(**claims), claim == named),
+                                           (token(**claims), claim == named or is_usual)]:
+                    responses = (post("GetHistory", room, bearer, url=url),
+                                 post("ListTables", "{}", bearer, service=BACKEND, url=url))
+                    self.assertEqual([each.status for each in responses],
+                                     [200 if has_rights else 403] * 2, (named, claim, bearer))
 
     def test_a_bad_response_is_logged_and_changes_nothing(self) -> None:
         key, empty, waiting = Key(), '{"keys": []}', []

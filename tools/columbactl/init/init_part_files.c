@@ -26,8 +26,6 @@ void init_gateway_env_print(FILE *out, const struct init_node *node)
     if (options->oidc_issuer != NULL) {
         option_print(out, "oidc-issuer", options->oidc_issuer);
         option_print(out, "jwt-audience", options->oidc_client);
-        /* Some providers put into `scope` whatever a client asks for. */
-        option_print(out, "jwt-scope-claim", "columba_scope");
         option_print(out, "jwt-user-claim", options->oidc_user_claim);
     }
     if (options->webhook_url != NULL) {

@@ -18,8 +18,6 @@ spec:
         {{- with (.Values.oidc).issuer }}
         - {{ include "columba.literal" (print "--oidc-issuer=" .) }}
         - {{ include "columba.literal" (print "--jwt-audience=" (include "columba.clientId" $)) }}
-        # Some providers put any scope that a client asks for into the claim `scope`.
-        - --jwt-scope-claim=columba_scope
         {{- with $.Values.oidc.userClaim }}
         - {{ include "columba.literal" (print "--jwt-user-claim=" .) }}
         {{- end }}
