@@ -278,7 +278,7 @@ static void login_options_add(struct option_table *table, struct serve_options *
          "NAME"},
         {"jwt-auth-time-claim", 0, POPT_ARG_STRING, &options->rules.auth_time_claim, 0,
          "claim with the time of the sign-in, which a new device needs after an unlink (default "
-         "auth_time, or else iat)",
+         "auth_time)",
          "NAME"},
         {"oidc-issuer", 0, POPT_ARG_STRING, &options->provider.issuer, 0,
          "accept the tokens of this OpenID provider, and find its keys by discovery", "URL"},

@@ -67,13 +67,16 @@ static enum tool_exit token_print(struct tool *tool, const struct token_options 
     if (keys->count > 1) {
         tool_warn(tool, "warning: a token has one signature; only the first --jwt-key is used");
     }
-    const uint64_t expires_s = wall_clock_ms() / 1000 + ttl_s;
+    const uint64_t now_ms = wall_clock_ms();
+    const uint64_t expires_s = now_ms / 1000 + ttl_s;
     json_t *payload = json_pack("{ss ss so ss* sI ss*}", "sub", user, "did", device, "aud",
                                 audience_claim(options->audiences), "iss", options->issuer, "exp",
                                 (json_int_t)expires_s, "scope", scope_claim(options));
     if (options->has_no_device) {
         json_object_del(payload, "did");
-        json_object_set_new(payload, "iat", json_integer((json_int_t)(expires_s - ttl_s)));
+        json_object_set_new(payload, "iat", json_integer((json_int_t)(now_ms / 1000)));
+        /* In whole seconds, it could be before an unlink that has just been made. */
+        json_object_set_new(payload, "auth_time", json_real((double)now_ms / 1000));
     }
     char token[JWS_MAX_BYTES];
     const bool is_signed = jws_sign(keys, payload, token);

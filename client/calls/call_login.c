@@ -35,8 +35,8 @@ static void device_checked(struct part *part, const struct message *answer)
     if (!state->is_linked && state->signed_in_ms > 0 &&
         state->signed_in_ms < devices->unlinked_ms) {
         future_refuse(future, ERR_NOT_ALLOWED,
-                      "the user has unlinked a device since this sign-in (auth_time, or else iat): "
-                      "sign in again to add a device");
+                      "the user has unlinked a device, and the token shows no later sign-in: "
+                      "sign in again to add a device, and send a token that has auth_time");
     } else if (state->secret_count > 0) {
         acceptance_secret_check(future);
     } else {

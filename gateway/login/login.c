@@ -130,22 +130,22 @@ static bool is_session_claim(const char *claim)
            strcmp(claim, "origin_jti") == 0;
 }
 
-/* A refresh renews `iat`, so it is the last resort. Clerk's `fva` begins with the minutes since the
- * user gave the first factor. A token without the operator's own claim counts as ancient. */
+/* A refresh renews `iat`, so a token without a time of its sign-in counts as ancient. Clerk's `fva`
+ * begins with the whole minutes since the user gave the first factor, which are rounded up here. */
 static uint64_t signed_in_read(struct login *login, const json_t *payload)
 {
     const char *claim = login->rules.auth_time_claim;
     const json_t *authenticated = claim_find(payload, claim != NULL ? claim : "auth_time");
     const json_t *age_min = json_array_get(json_object_get(payload, "fva"), 0);
-    double time_s = json_number_value(json_object_get(payload, "iat"));
-    if (authenticated != NULL || claim != NULL) {
-        time_s = json_number_value(authenticated);
-    } else if (json_is_number(age_min) && json_number_value(age_min) >= 0) {
-        time_s -= 60 * json_number_value(age_min);
-    } else {
-        login->has_trusted_iat = true;
+    double time_s = json_number_value(authenticated);
+    if (authenticated == NULL && claim == NULL && json_is_number(age_min) &&
+        json_number_value(age_min) >= 0) {
+        time_s = json_number_value(json_object_get(payload, "iat")) -
+                 60 * (json_number_value(age_min) + 1);
     }
-    return time_s >= 1 && time_s <= EXPIRY_MAX_S ? (uint64_t)(time_s * 1000) : 1;
+    const bool is_known = time_s >= 1 && time_s <= EXPIRY_MAX_S;
+    login->has_missed_sign_in |= !is_known;
+    return is_known ? (uint64_t)(time_s * 1000) : 1;
 }
 
 static bool names_read(struct login *login, const json_t *payload, struct claims *claims,
@@ -281,11 +281,11 @@ const struct claims *login_check(struct login *login, const char *authorization,
 
 void login_warn(struct login *login, struct log *log)
 {
-    if (login->has_trusted_iat && !login->has_warned) {
+    if (login->has_missed_sign_in && !login->has_warned) {
         login->has_warned = true;
         log_warning(log, "auth_time_missing",
-                    "a token names no device and has no auth_time, so an unlinked device can "
-                    "return with a refreshed token: add that claim, or set --jwt-auth-time-claim");
+                    "a token names no device and has no auth_time, so it cannot add a device "
+                    "after an unlink: add that claim, or set --jwt-auth-time-claim");
     }
 }
 

@@ -28,7 +28,7 @@ struct login_rules {
     char *device_claim;    /* NULL: did */
     char *audience_claim;  /* NULL: aud */
     char *scope_claim;     /* NULL: scope and columba_scope, but not of a provider's token */
-    char *auth_time_claim; /* NULL: auth_time, fva or iat */
+    char *auth_time_claim; /* NULL: auth_time or fva */
 };
 
 struct login_provider {
@@ -42,7 +42,7 @@ struct login {
     struct login_rules rules;
     struct verified_token *cache;
     struct login_provider *provider; /* NULL: none */
-    bool has_trusted_iat;            /* a token had no better time of its sign-in */
+    bool has_missed_sign_in;         /* a token had no time of its sign-in */
     bool has_warned;
 };
 
@@ -55,7 +55,7 @@ void login_clear(struct login *login);
  * NULL: see `status`; after UNAVAILABLE the same token may yet be accepted. */
 const struct claims *login_check(struct login *login, const char *authorization, uint64_t unix_ms,
                                  struct status *status);
-/* Logs, once, that a token has been accepted with which an unlinked device could return. */
+/* Logs, once, that a token has been accepted which cannot add a device after an unlink. */
 void login_warn(struct login *login, struct log *log);
 /* Gives a copy of a token's claims its device: the one that the client names, or with "" the
  * token's. The cluster has yet to check the secret, which may be "" too. False: see `status`. */

@@ -1,6 +1,7 @@
 """Devices that name themselves, because their tokens name only the user."""
 
 import json
+import subprocess
 import time
 from concurrent.futures import ThreadPoolExecutor
 from urllib.parse import quote
@@ -94,14 +95,21 @@ class DevicesTest(Case):
         spare.call("GetIdentity")  # it has a name, but is in no list
         stolen.link()
         laptop.link()
+        linked = time.time()
         laptop.call("UnlinkDevice", device="stolen")
-        for refreshed in {"auth_time": before}, {"fva": [10, -1]}, {"iat": before}, {"iat": None}:
+        for refreshed in ({"auth_time": before}, {"fva": [10, -1]}, {"fva": [0, -1], "iat": linked + 59},
+                          {"iat": time.time()}, {"iat": None}, {"auth_time": "now"}):
             self.assert_out(Installation(name, "new", **refreshed), "UNTRUSTED", "sign in again")
         self.assert_out(spare, "UNTRUSTED", "sign in again")
         stolen.sign_in(auth_time=time.time())
         self.assert_out(stolen, "UNLINKED", "unlinked")
         self.assertEqual(self.tunnel_login(laptop), OK)
         Installation(name, "new", auth_time=time.time()).link()
+        Installation(name, "newer", fva=[0, -1], iat=time.time() + 60).link()
+        ours = Installation(name, "newest")
+        ours.token = subprocess.check_output(
+            ["columba-gateway", "token", name, "--no-device"], text=True).strip()
+        ours.link()
         User(name, did="chosen by the backend").call("GetInbox")
 
     def test_a_refreshed_token_without_the_configured_claim_adds_no_device(self):

@@ -130,7 +130,8 @@ test("a sign-in needs its state and the provider's signature, and sends the clie
   });
   const { checks } = await post("/authorize");
   const form = { ...checks, response: `?code=1&state=${checks.state}` };
-  assert.deepEqual(await post("/login", form), { user: "una", session: "first", gateways: ["/"] });
+  const { signInToken, ...login } = await post("/login", form);
+  assert.deepEqual([login, decodeJwt(signInToken).sub], [{ user: "una", session: "first", gateways: ["/"] }, "una"]);
   assert.equal(authorization, `Basic ${btoa("chat:a-b_c.d")}`);
   for (const state of ["another", ""]) assert.equal(await post("/login", { ...form, state }), 401);
   signer = (await generateKeyPair("RS256")).privateKey;

@@ -9,7 +9,7 @@ export class HttpError extends Error {
 export interface Logins {
   /** Only for a provider: where to send the user, and what the page must keep until the user returns. */
   authorize?: (origin: string) => Promise<{ url: string; checks: object }>;
-  logIn: (form: URLSearchParams, origin: string) => Promise<{ user: string; session: string }>;
+  logIn: (form: URLSearchParams, origin: string) => Promise<{ user: string; session: string; signInToken?: string }>;
   /** A short-lived token for the gateway, and possibly a session that replaces the old one. */
   issueToken: (session: string) => Promise<{ token: string; session?: string }>;
 }

@@ -88,7 +88,7 @@ export function providerLogins(provider: Provider): Logins {
       const user = tokens.claims()?.[userClaim];
       if (typeof user !== "string") throw new Error(`the provider's ID token has no claim ${userClaim}: check --oidc-user-claim`);
       if (!tokens.refresh_token) throw new Error("the provider gave no refresh token: allow this client refresh tokens, and check --oidc-scope");
-      return { user, session: tokens.refresh_token };
+      return { user, session: tokens.refresh_token, signInToken: tokens.id_token };
     },
 
     async issueToken(session) {

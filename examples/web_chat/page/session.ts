@@ -9,6 +9,8 @@ export interface Login {
   gateways: string[];
   /** The backend exchanges it for tokens. */
   session: string;
+  /** The first token to use. A new device needs its `auth_time`, which some providers leave out of refreshed tokens. */
+  signInToken?: string;
   /** The name that the device chose when it was first opened. It outlasts sessions. */
   device?: string;
   /** The latest one, for the service worker. */
@@ -41,9 +43,11 @@ export function changeLogin(user: string, change: Partial<Login>): Promise<void>
 /** One at a time in the whole browser, because a provider may accept each session only once. */
 export async function fetchToken(user: string): Promise<string> {
   return navigator.locks.request(`token:${user}`, async () => {
-    const old = (await loginOf(user))?.session ?? "";
-    const { token, session = old } = await post<{ token: string; session?: string }>("token", { session: old });
-    if (session !== old) await changeLogin(user, { session });
+    const { session: old = "", signInToken } = (await loginOf(user)) ?? {};
+    const { token, session = old } = signInToken
+      ? { token: signInToken }
+      : await post<{ token: string; session?: string }>("token", { session: old });
+    if (session !== old || signInToken) await changeLogin(user, { session, signInToken: undefined });
     // By its lifetime, because this clock may be wrong.
     const { exp = 0, iat = exp } = decodeJwt(token);
     const usableUntilMs = Date.now() + (exp - iat - EXPIRY_MARGIN_S) * 1000;
