@@ -14,7 +14,7 @@ services:
     environment:
       COLUMBA_HOST: ${COLUMBA_HOST:?set it in .env to the host name of your chat}
     # The file's cksum. Compose replaces a container when its labels change, but not when a mounted file does.
-    labels: {columba.caddyfile: "2978119482 642"}
+    labels: {columba.caddyfile: "3126638341 717"}
     logging: {driver: json-file, options: {max-size: 20m, max-file: "5"}}
     # Without this file, `web-chat` has the demonstration login again and leaves that network. A proxy
     # that still runs then cannot reach it.

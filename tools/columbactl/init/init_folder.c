@@ -320,6 +320,7 @@ static bool parts_write(struct tool *tool, const char *folder, const struct init
         {"relay.env", init_relay_env_print, 0600, node->host == parts->relay_host},
         {"web-chat.env", init_web_chat_env_print, 0600, node->host == parts->web_host},
         {"Caddyfile", init_caddyfile_print, 0644, init_has_proxy(parts, node->host)},
+        {"Caddyfile.log", init_caddy_log_print, 0644, init_has_proxy(parts, node->host)},
     };
     struct init_secret secrets[INIT_HOST_SECRETS_MAX];
     const unsigned count = init_host_secrets(parts, node->host, secrets);

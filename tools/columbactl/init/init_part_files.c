@@ -113,6 +113,20 @@ void init_caddyfile_print(FILE *out, const struct init_node *node)
         INIT_WEB_PORT);
 }
 
+/* A logger of its own leaves the host's default one as it is. Caddy gives that none of what this
+ * one includes. */
+void init_caddy_log_print(FILE *out, const struct init_node *node)
+{
+    (void)node;
+    fputs("# A global option. Warnings and errors quote requests, and a file link grants access.\n"
+          "log columba {\n\tinclude http.log.error http.handlers\n"
+          "\tformat filter {\n\t\twrap json\n\t\tfields {\n"
+          "\t\t\trequest>uri query {\n\t\t\t\tdelete link\n\t\t\t}\n"
+          "\t\t\trequest>headers>Referer delete\n"
+          "\t\t\trequest>headers>Columba-Device-Secret delete\n\t\t}\n\t}\n}\n",
+          out);
+}
+
 void init_other_start_print(FILE *out, const struct init_node *node)
 {
     fprintf(out,

@@ -10,6 +10,7 @@ init_printer init_gateway_env_print;
 init_printer init_relay_env_print;
 init_printer init_web_chat_env_print;
 init_printer init_caddyfile_print;
+init_printer init_caddy_log_print;
 /* `start`, for a host without a node. */
 init_printer init_other_start_print;
 

@@ -1,6 +1,7 @@
 #include "tools/columbactl/init/init_part_start.h"
 
 #define CADDY_IMPORT "import /etc/columba/Caddyfile"
+#define CADDY_LOG_IMPORT "import /etc/columba/Caddyfile.log"
 
 static void package_print(FILE *out, bool is_needed, const char *program, const char *package)
 {
@@ -52,6 +53,26 @@ static void unit_print(FILE *out, bool is_needed, const char *unit)
     }
 }
 
+/* Only a global option can filter Caddy's warnings, and a site's file cannot set one. The site is
+ * imported only once Caddy has accepted the filter. */
+static void caddy_imports_print(FILE *out)
+{
+    fputs("# Caddy keeps the other sites that it serves, and its own global options.\n"
+          "chmod 644 Caddyfile Caddyfile.log\nmain=/etc/caddy/Caddyfile\ntouch $main\n"
+          "if ! grep -qx '[[:space:]]*" CADDY_LOG_IMPORT "' $main; then\n"
+          "    options='^[{][[:space:]]*(#.*)?$'\n"
+          "    { grep -qE \"$options\" $main || printf '{\\n}\\n\\n'; cat $main; } |\n"
+          "        sed -E \"0,/$options/s||&\\n\\t" CADDY_LOG_IMPORT "|\" >$main.new\n"
+          "    if ! caddy adapt --adapter caddyfile --config $main.new >/dev/null; then\n"
+          "        rm $main.new\n"
+          "        echo \"start: add '" CADDY_LOG_IMPORT "' to the global options in $main,\" \\\n"
+          "            \"and run it again\" >&2\n"
+          "        exit 1\n    fi\n"
+          "    cat $main.new >$main\n    rm $main.new\nfi\n"
+          "grep -qx '" CADDY_IMPORT "' $main || printf '\\n" CADDY_IMPORT "\\n' >>$main\n",
+          out);
+}
+
 void init_parts_start_print(FILE *out, const struct init_parts *parts, const char *host)
 {
     struct init_secret secrets[INIT_HOST_SECRETS_MAX];
@@ -68,10 +89,7 @@ void init_parts_start_print(FILE *out, const struct init_parts *parts, const cha
     unit_print(out, host == parts->relay_host, "columba-relay");
     unit_print(out, host == parts->web_host, "columba-web-chat");
     if (init_has_proxy(parts, host)) {
-        fputs("# Caddy keeps the other sites that it serves.\nchmod 644 Caddyfile\n"
-              "grep -qsx '" CADDY_IMPORT "' /etc/caddy/Caddyfile ||\n"
-              "    printf '\\n" CADDY_IMPORT "\\n' >>/etc/caddy/Caddyfile\n",
-              out);
+        caddy_imports_print(out);
         unit_print(out, true, "caddy");
     }
 }

@@ -3,7 +3,9 @@
 apiVersion: networking.k8s.io/v1
 kind: Ingress
 {{ include "columba.metadata" (list . "gateway" "gateway") }}
-  annotations: {{ toJson $ingress.annotations }}
+  {{- /* An access log would hold file links, which grant access. */}}
+  {{- $quiet := dict "nginx.ingress.kubernetes.io/enable-access-log" "false" "traefik.ingress.kubernetes.io/router.observability.accesslogs" "false" }}
+  annotations: {{ toJson (merge (dict) $ingress.annotations $quiet) }}
 spec:
   {{- with $ingress.className }}
   ingressClassName: {{ quote . }}
