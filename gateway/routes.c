@@ -165,7 +165,7 @@ static void method_start(struct call *call, struct slice body)
     struct arena *arena = &call->gateway->request_arena;
     const ProtobufCMessage *input = body_decode(call, body, arena);
     const bool is_valid = input != NULL && enums_check(input, &call->status);
-    if (is_valid && call->method->start != NULL && call_time_may_start(call)) {
+    if (is_valid && call->method->start != NULL && call_time_start(call, input)) {
         call_await(call, call->method->start(call, input));
     } else {
         call_finish(call);

@@ -123,6 +123,6 @@ const struct method table_methods[] = {
      .fill = partitions_fill},
     {.name = "NamePartition", .repeat = REPEAT_PERMANENT, .start = name_start},
     {.name = "GetTableStats", .repeat = REPEAT_READ, .start = stats_start, .fill = stats_fill},
-    {.name = "ClearTable", .repeat = REPEAT_CALL_TIME, .start = clear_start, .fill = clear_fill},
+    {.name = "ClearTable", .repeat = REPEAT_STAMP, .start = clear_start, .fill = clear_fill},
     {.name = NULL},
 };

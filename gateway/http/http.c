@@ -206,6 +206,16 @@ static void on_connection(void *context, struct MHD_Connection *handle, void **s
     }
 }
 
+/* The kernel also receives while this process is stalled. It knows only the time of the latest
+ * bytes, so this is asked before the rest of a request can arrive. */
+static uint64_t arrival_ns(struct MHD_Connection *handle)
+{
+    struct tcp_info info = {0};
+    socklen_t size = sizeof(info);
+    (void)getsockopt(socket_of(handle), IPPROTO_TCP, TCP_INFO, &info, &size);
+    return uv_hrtime() - info.tcpi_last_data_recv * UINT64_C(1000000);
+}
+
 /* The result is the `slot` of the request's other callbacks. */
 static void *on_request_line(void *context, const char *uri, struct MHD_Connection *handle)
 {
@@ -213,6 +223,7 @@ static void *on_request_line(void *context, const char *uri, struct MHD_Connecti
     struct connection *connection = connection_of(handle);
     (void)uri;
     if (connection != NULL) {
+        connection->request.arrived_ns = arrival_ns(handle);
         phase_enter(connection, PHASE_HEADERS, server->config.read_timeout_ms);
     }
     return connection;
@@ -373,8 +384,9 @@ static enum MHD_Result on_request(void *context, struct MHD_Connection *handle, 
             error_write(handle, &status);
             return MHD_NO;
         }
-        connection->request =
-            (struct http_request){.method = method, .path = http_target_path(path)};
+        connection->request = (struct http_request){.method = method,
+                                                    .path = http_target_path(path),
+                                                    .arrived_ns = connection->request.arrived_ns};
         headers_handle(connection);
     } else if (connection->stage == STREAM_BODY) {
         if (stream_receive(connection, slice_of(part, *part_bytes))) {

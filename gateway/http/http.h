@@ -20,6 +20,9 @@
 /* Holds the largest message even if JSON escapes every byte of it. */
 #define HTTP_BODY_MAX_BYTES (512u * 1024u)
 
+/* The kernel counts in ticks, of which a second has at least 100. */
+#define HTTP_ARRIVAL_ERROR_MS 10U
+
 enum http_body {
     HTTP_BODY_COMPLETE,
     HTTP_BODY_TOO_LARGE,
@@ -40,6 +43,8 @@ struct http_stream {
 struct http_request {
     const char *method;
     const char *path;
+    /* When it reached this host, by uv_hrtime. It can be early by HTTP_ARRIVAL_ERROR_MS. */
+    uint64_t arrived_ns;
     enum http_body body_state;
     struct slice body; /* until the handler returns */
     struct http_stream *stream;

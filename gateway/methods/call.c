@@ -122,12 +122,30 @@ void call_finish(struct call *call)
     calls_resume(gateway);
     columba_future_destroy(call->future);
     free(call->state);
+    free(call->input);
     free(call);
+}
+
+static void call_restart(struct call *call)
+{
+    struct arena *arena = &call->gateway->request_arena;
+    char *bytes = call->input;
+    call->input = NULL;
+    call->options.call.made_at_ms = 0;
+    const ProtobufCMessage *input = codec_decode_binary(
+        call->descriptor->input, slice_of(bytes, call->input_bytes), arena, &call->status);
+    call_await(call, input == NULL ? NULL : call->method->start(call, input));
+    arena_reset(arena);
+    free(bytes);
 }
 
 static void on_done(struct columba_future *future, void *context)
 {
     struct call *call = context;
+    if (call_time_is_concurrent(call, columba_future_error(future))) {
+        call_restart(call);
+        return;
+    }
     if (columba_future_code(future) != COLUMBA_ERROR_OK) {
         status_from_library(&call->status, columba_future_error(future));
         call_time_explain(call, columba_future_error(future));

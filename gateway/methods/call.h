@@ -24,6 +24,9 @@ struct call {
     struct columba_future *future;
     struct status status;
     void (*next)(struct call *call);
+    /* The request in binary, if the call may start again: call_time.h. The call frees it. */
+    char *input;
+    size_t input_bytes;
     void *state; /* of a method with several steps; see call_keep */
     size_t state_bytes;
     union {
@@ -39,6 +42,7 @@ enum repeat {
     REPEAT_READ,      /* it changes nothing */
     REPEAT_KEY,       /* its idempotency key names what it creates */
     REPEAT_CALL_TIME, /* it undoes and covers nothing newer than its time: call_time.h */
+    REPEAT_STAMP,     /* the same, but a wrong time can cost its effect without an error */
     REPEAT_REVISION,  /* it applies only to the revision that it names */
     REPEAT_PERMANENT, /* no call undoes it, so it undoes none */
     REPEAT_CURSOR,    /* it confirms only the events before its cursor */

@@ -4,9 +4,24 @@
 #include <stdlib.h>
 
 #include "base/assert.h"
+#include "gateway/codec/codec.h"
 
 /* September 2001. Anything less is a time in seconds, with which a write would silently lose. */
 #define CALL_TIME_MIN_MS 1000000000000ULL
+/* A call that has waited longer for its start has met a stall. */
+#define PROMPT_START_MAX_MS 100U
+/* A client does not give up sooner. */
+#define CONCURRENT_MAX_MS 1000U
+
+static bool has_time(const struct method *method)
+{
+    return method->repeat == REPEAT_CALL_TIME || method->repeat == REPEAT_STAMP;
+}
+
+static uint64_t age_ms(const struct call *call)
+{
+    return (uv_hrtime() - call->request->arrived_ns) / 1000000;
+}
 
 bool call_time_read(struct call *call)
 {
@@ -22,22 +37,48 @@ bool call_time_read(struct call *call)
                            CALL_TIME_HEADER " must be a Unix time in milliseconds, not \"%.32s\"",
                            text);
     }
-    if (call->method->repeat == REPEAT_CALL_TIME) {
+    if (has_time(call->method)) {
         call->options.call.made_at_ms = time_ms;
     }
     return true;
 }
 
-bool call_time_may_start(struct call *call)
+static bool arrival_time_set(struct call *call, const ProtobufCMessage *input)
 {
-    const enum repeat repeat = call->method->repeat;
-    const bool lacks_time = repeat == REPEAT_CALL_TIME && call->options.call.made_at_ms == 0;
-    if ((lacks_time || repeat == REPEAT_ERASURE) && http_is_abandoned(call->request)) {
+    const uint64_t now_ms = columba_client_time_ms(call->client);
+    const uint64_t waited_ms = age_ms(call);
+    if (waited_ms > PROMPT_START_MAX_MS) {
+        if (now_ms == 0) {
+            return status_fail(&call->status, STATUS_UNAVAILABLE,
+                               "the gateway has not reached the cluster yet; try again");
+        }
+        call->options.call.made_at_ms = now_ms - waited_ms + HTTP_ARRIVAL_ERROR_MS;
+        return true;
+    }
+    if (call->method->repeat == REPEAT_STAMP) {
+        return true;
+    }
+    call->options.call.made_at_ms = now_ms;
+    call->input = codec_encode_binary(input, &call->input_bytes);
+    return call->input != NULL || status_no_memory(&call->status);
+}
+
+bool call_time_start(struct call *call, const ProtobufCMessage *input)
+{
+    const bool lacks_time = has_time(call->method) && call->options.call.made_at_ms == 0;
+    if ((lacks_time || call->method->repeat == REPEAT_ERASURE) &&
+        http_is_abandoned(call->request)) {
         return status_fail(&call->status, STATUS_UNAVAILABLE,
                            "the connection was closed before the write started; keep it open "
                            "until the response arrives");
     }
-    return true;
+    return !lacks_time || arrival_time_set(call, input);
+}
+
+bool call_time_is_concurrent(const struct call *call, const struct columba_error_info *error)
+{
+    return call->input != NULL && error->code == COLUMBA_ERROR_TOO_LATE &&
+           age_ms(call) <= CONCURRENT_MAX_MS;
 }
 
 void call_time_explain(struct call *call, const struct columba_error_info *error)

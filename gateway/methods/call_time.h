@@ -5,7 +5,10 @@
  * would undo something newer, and the error names the time to use. A client that still waits
  * repeats the call with that time. Nobody waits for a late copy, so it has no effect.
  *
- * A call without the header takes its time when it starts, so it must start while its client waits.
+ * A call without the header has the time at which it reached this host, however long the gateway or
+ * its way to the nodes is stalled. That time is too coarse to order calls in quick succession, and
+ * no client gives up so soon. So the library chooses the time in two cases, if the call has started
+ * promptly: at once for REPEAT_STAMP, and otherwise after a TOO_LATE within the first second.
  */
 #ifndef COLUMBA_GATEWAY_CALL_TIME_H
 #define COLUMBA_GATEWAY_CALL_TIME_H
@@ -17,8 +20,10 @@
 
 /* Puts the header's time into the call's options, if its method uses one. False: see the status. */
 bool call_time_read(struct call *call);
-/* False: the call could be a late copy, and must not start. See the status. */
-bool call_time_may_start(struct call *call);
+/* Gives a write without the header its time. False: it must not start; see the status. */
+bool call_time_start(struct call *call, const ProtobufCMessage *input);
+/* True: the call has lost to a concurrent one, and must start again from `input`, without a time. */
+bool call_time_is_concurrent(const struct call *call, const struct columba_error_info *error);
 /* After TOO_LATE, makes the status name the time to use. */
 void call_time_explain(struct call *call, const struct columba_error_info *error);
 

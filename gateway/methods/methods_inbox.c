@@ -154,8 +154,8 @@ static struct columba_future *typing_start(struct call *call, const void *input)
 const struct method inbox_methods[] = {
     {.name = "GetInbox", .repeat = REPEAT_READ, .start = inbox_start, .fill = inbox_fill},
     {.name = "UpdateInbox", .repeat = REPEAT_CALL_TIME, .start = update_start},
-    {.name = "MarkRead", .repeat = REPEAT_CALL_TIME, .start = mark_read_start},
-    {.name = "ClearConversation", .repeat = REPEAT_CALL_TIME, .start = clear_start},
+    {.name = "MarkRead", .repeat = REPEAT_STAMP, .start = mark_read_start},
+    {.name = "ClearConversation", .repeat = REPEAT_STAMP, .start = clear_start},
     {.name = "GetReceipts", .repeat = REPEAT_READ, .start = receipts_start, .fill = receipts_fill},
     {.name = "SendTyping", .repeat = REPEAT_EPHEMERAL, .start = typing_start},
     {.name = NULL},

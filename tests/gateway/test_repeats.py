@@ -5,21 +5,24 @@ import os
 import re
 import signal
 import socket
+import subprocess
 import time
 import uuid
-from collections.abc import Callable
-from contextlib import closing
+from collections.abc import Callable, Iterator
+from contextlib import ExitStack, closing, contextmanager
 from dataclasses import dataclass, replace
-from http.client import HTTPResponse
+from http.client import HTTPConnection, HTTPResponse
 from pathlib import Path
 from unittest import mock
 from urllib.parse import urlsplit
 
 from support import (
     BACKEND,
+    CLUSTER,
     PATIENCE_S,
     RANDOM,
     ROOT,
+    URL,
     Case,
     User,
     eventually,
@@ -42,6 +45,18 @@ READS = """GetIdentity GetHistory GetFileLink ListFiles GetInbox GetReceipts Get
 WITHOUT_OPPOSITE = "SendTyping Sync Erase SubmitErasure"
 # One ClearTable request covers at most this many partitions.
 STEP_PARTITIONS_MAX = 128
+# A client waits at least this long before it gives up a request.
+GIVE_UP_S = 0.15
+
+
+@contextmanager
+def stalled(process: subprocess.Popen) -> Iterator[None]:
+    process.send_signal(signal.SIGSTOP)
+    os.waitpid(process.pid, os.WUNTRACED)
+    try:
+        yield
+    finally:
+        process.send_signal(signal.SIGCONT)
 
 
 class Clock:
@@ -364,6 +379,74 @@ class Repeats(Case):
                     scenario.later()
                     self.check_copy(scenario, {409})
 
+    def test_a_write_without_a_time_that_a_stalled_gateway_holds_changes_nothing(self) -> None:
+        gateway = self.gateway(*JWT_KEY)
+        eventually(lambda: fetch("/readyz", url=gateway.url).status == 200)
+        for method in writes():
+            with self.subTest(method):
+                scenario = self.scenario(method)
+                call, state = scenario.first, scenario.state or dict
+                call.begin()
+                with closing(HTTPConnection(urlsplit(gateway.url).netloc)) as held:
+                    with stalled(gateway):
+                        held.request("POST", call.caller.service + method, json.dumps(call.fields),
+                                     {"Content-Type": "application/json",
+                                      "Authorization": f"Bearer {call.caller.token}"})
+                        time.sleep(GIVE_UP_S)
+                        if scenario.status != 409 or not scenario.can_be_overtaken:
+                            call.attempt()
+                        scenario.later()
+                        expected = state()
+                    response = held.getresponse()
+                    body = response.read()
+                self.assertEqual(state(), expected)
+                # ClearTable may find the later row only in a further step.
+                may_succeed = method == "ClearTable"
+                self.assertIn(response.status, {scenario.status, *[200] * may_succeed}, body)
+
+    def test_a_write_without_a_time_that_stalled_nodes_delay_changes_nothing(self) -> None:
+        """The later call has a time from when the first was waiting."""
+        scenario = self.scenario("SetContact")
+        call = scenario.first
+        scenario.later.begin()
+        scenario.later.time_ms += 3000
+        self.assertEqual(scenario.later.attempt().status, 200)
+        expected = scenario.state()
+        with closing(HTTPConnection(urlsplit(URL).netloc)) as held:
+            with ExitStack() as nodes:
+                for file in CLUSTER.glob("node*/pid"):
+                    os.kill(pid := int(file.read_text().split()[0]), signal.SIGSTOP)
+                    nodes.callback(os.kill, pid, signal.SIGCONT)
+                held.request("POST", call.caller.service + call.method, json.dumps(call.fields),
+                             {"Content-Type": "application/json",
+                              "Authorization": f"Bearer {call.caller.token}"})
+                time.sleep(1.1)
+            self.assertEqual(held.getresponse().status, 409)
+        self.assertEqual(scenario.state(), expected)
+
+    def test_a_write_in_the_same_millisecond_is_not_lost(self) -> None:
+        """Two writes without a time can get the same one."""
+        for method in writes():
+            with self.subTest(method):
+                scenario = self.scenario(method)
+                if scenario.status == 409 and scenario.state and scenario.can_be_overtaken \
+                        and method != "ClearTable":
+                    scenario.first()
+                    between = scenario.state()
+                    scenario.later.begin()
+                    scenario.later.time_ms = scenario.first.time_ms
+                    status = scenario.later.attempt().status
+                    self.assertIn((status, scenario.state() == between), [(200, False), (409, True)])
+
+    def test_a_prompt_write_without_a_time_overwrites_one_from_a_fast_clock(self) -> None:
+        def overwrites() -> bool:
+            ann, ahead = User(unique("ann")), {CALL_TIME: str(clock.next_ms() + 3000)}
+            post("UpdateProfile", '{"displayName": "fast"}', ann.token, ahead)
+            ann.attempt("UpdateProfile", displayName="plain")
+            return ann.call("GetProfiles", users=[ann.name])["profiles"][0]["displayName"] == "plain"
+
+        eventually(overwrites)
+
     def test_a_client_that_still_waits_succeeds_with_the_time_from_the_error(self) -> None:
         scenario = self.scenario("SetContact")
         scenario.first.begin()
@@ -419,12 +502,10 @@ class Repeats(Case):
             *headers,
         ]
         with socket.create_connection((address.hostname, address.port), PATIENCE_S) as connection:
-            gateway.send_signal(signal.SIGSTOP)
-            os.waitpid(gateway.pid, os.WUNTRACED)
-            connection.sendall("\r\n".join([*lines, "", body]).encode())
-            connection.shutdown(socket.SHUT_WR)
-            time.sleep(stall_s)
-            gateway.send_signal(signal.SIGCONT)
+            with stalled(gateway):
+                connection.sendall("\r\n".join([*lines, "", body]).encode())
+                connection.shutdown(socket.SHUT_WR)
+                time.sleep(stall_s)
             with closing(HTTPResponse(connection)) as response:
                 response.begin()
                 return response.status
