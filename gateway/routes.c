@@ -6,6 +6,7 @@
 #include "base/wall_clock.h"
 #include "gateway/backend/methods.h"
 #include "gateway/codec/codec.h"
+#include "gateway/codec/empty_fields.h"
 #include "gateway/http/gzip.h"
 #include "gateway/methods/call_time.h"
 #include "gateway/methods/methods.h"
@@ -164,7 +165,8 @@ static void method_start(struct call *call, struct slice body)
 {
     struct arena *arena = &call->gateway->request_arena;
     const ProtobufCMessage *input = body_decode(call, body, arena);
-    const bool is_valid = input != NULL && enums_check(input, &call->status);
+    const bool is_valid = input != NULL && enums_check(input, &call->status) &&
+                          empty_fields_check(input, &call->status);
     if (is_valid && call->method->start != NULL && call_time_start(call, input)) {
         call_await(call, call->method->start(call, input));
     } else {

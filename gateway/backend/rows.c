@@ -169,6 +169,8 @@ static struct columba_future *delete_start(struct call *call, const void *input)
     write.columns = columns_read(call, request->columns, request->n_columns);
     write.column_count = request->n_columns;
     write.for_good = request->permanently;
+    input_require(call, request->n_columns > 0 ? !request->all : request->all || request->permanently,
+                  "give either `columns`, or set `all` to delete the whole row");
     const struct columba_row_condition condition = condition_read(call, request->condition);
     const struct columba_call *options = options_at(call, request->consistency);
     if (!input_is_valid(call)) {
@@ -242,8 +244,8 @@ static struct columba_future *delete_range_start(struct call *call, const void *
     const struct columba_row_range range = range_of(
         request->table, either_read(input, request->partition_key_case),
         either_read(input, request->start_key_case), either_read(input, request->end_key_case));
-    input_require(call, range.to == NULL || range.to_bytes > 0,
-                  "end: is empty; omit it to delete up to the partition's end");
+    input_require(call, request->all == (range.from == NULL && range.to == NULL),
+                  "give either `start`, `end` or both, or set `all` to delete every row");
     return input_is_valid(call) ? columba_row_delete_range(call->client, &range,
                                                            options_at(call, request->consistency))
                                 : NULL;

@@ -31,8 +31,13 @@ bool files_is_upload(const struct http_request *request)
 void files_route(struct gateway *gateway, struct http_request *request)
 {
     struct status status;
+    /* A browser's File may have no name. */
+    const char *empty = http_query_find_empty(request, "name");
     if (gateway->is_draining) {
         status_fail(&status, STATUS_UNAVAILABLE, "the gateway is shutting down; try again");
+    } else if (empty != NULL) {
+        status_fail(&status, STATUS_INVALID_ARGUMENT,
+                    "%.32s: is empty; give it a value, or omit it", empty);
     } else if (files_is_upload(request)) {
         file_upload_route(gateway, request);
         return;

@@ -486,6 +486,30 @@ bool http_query(const struct http_request *request, const char *name, char *out,
     return http_unescape(slice_of_text(text != NULL ? text : ""), out, size);
 }
 
+struct empty_search {
+    const char *except;
+    const char *found;
+};
+
+static enum MHD_Result on_parameter(void *context, enum MHD_ValueKind kind, const char *name,
+                                    const char *value)
+{
+    struct empty_search *search = context;
+    (void)kind;
+    if ((value == NULL || *value == '\0') && *name != '\0' && strcmp(name, search->except) != 0) {
+        search->found = name;
+    }
+    return MHD_YES;
+}
+
+const char *http_query_find_empty(const struct http_request *request, const char *except)
+{
+    const struct connection *connection = container_of(request, struct connection, request);
+    struct empty_search search = {.except = except};
+    MHD_get_connection_values(connection->handle, MHD_GET_ARGUMENT_KIND, on_parameter, &search);
+    return search.found;
+}
+
 /* A client gets more time for each block, so that a trickle cannot hold the connection. */
 void http_stream_receive(struct http_request *request)
 {

@@ -78,9 +78,10 @@ class Rows(Case):
         self.assertIn("expiresAtMs", self.put(mine, condition=absent)["row"]["columns"][0])
         for condition in absent, {"has": [other]}, {"lacks": [{"name": "owner"}]}:
             self.assertEqual(list(self.put(other, condition=condition)), ["row"])
-            self.assertNotIn("applied", server.call("DeleteRow", **self.row, condition=condition))
+            self.assertNotIn("applied", server.call("DeleteRow", **self.row, all=True,
+                                                    condition=condition))
         self.assertEqual(self.read(serial=True), "owner=1")
-        self.assertEqual(server.call("DeleteRow", **self.row, condition={"has": [mine]}),
+        self.assertEqual(server.call("DeleteRow", **self.row, all=True, condition={"has": [mine]}),
                          {"applied": True})
 
     def test_ranges_and_binary_keys(self) -> None:
@@ -120,7 +121,7 @@ class Rows(Case):
         self.assertNotIn(table, paged("ListTables", "tables"))
 
     def test_bad_input_gets_a_reason(self) -> None:
-        for fields, words in [({"columns": [{"nam": "a"}]}, "no field"), ({"row": ""}, "row key"),
+        for fields, words in [({"columns": [{"nam": "a"}]}, "no field"), ({"row": ""}, "row: is empty"),
                               ({"columns": [None]}, "object"), ({"stamp": -1}, "negative"),
                               ({"columns": [{"name": "a", "rule": 9}]}, "rule"),
                               ({"columns": [column("a", "x" * 65537)]}, "65536"),
@@ -147,7 +148,7 @@ class Rows(Case):
         for node in "123":
             run(CLUSTER_SCRIPT, "pause", node)
             self.addCleanup(run, CLUSTER_SCRIPT, "resume", node)
-        for condition, status in ({}, 409), (None, 504):
+        for condition, status in ({"presence": "ROW_PRESENCE_PRESENT"}, 409), (None, 504):
             body = json.dumps(self.row | {"columns": [column("a", "1")], "condition": condition})
             response = post("PutRow", body, server.token, {"Connect-Timeout-Ms": "100"},
                             service=BACKEND)

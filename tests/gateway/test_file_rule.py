@@ -193,7 +193,7 @@ class References(RuleCase):
 
     def test_avatars_and_messages_with_old_ids_keep_their_files(self) -> None:
         self.serve("--file-sweep", "1", "--file-unsent", "4")
-        face = self.upload(b"face", conversation="")
+        face = self.upload(b"face", conversation=None)
         self.ann.call("UpdateProfile", avatar=face)
         crest = self.upload(b"crest")
         self.ann.call("UpdateConversation", conversation=self.room, avatar=crest)
@@ -261,7 +261,7 @@ class References(RuleCase):
                 {"name": "message", "data": encoded(bytes.fromhex(first.replace("-", "")))},
             ],
         )
-        server.call("DeleteRows", **references)
+        server.call("DeleteRows", **references, all=True)
         run("columba", "delete", "--from", owner, "--to", self.room, "--message", first)
         run("columba", "files", "sweep")
         self.assertEqual(self.get(second).body, b"old")
@@ -306,7 +306,7 @@ class Quota(RuleCase):
             ann.attempt("secure", "send", ann.user, self.room, "x", "--attach", film).stderr,
         )
         self.ann.call("RemoveMembers", conversation=self.room, members=[self.ann.name])
-        avatar = {"conversation": ""}
+        avatar = {"conversation": None}
         self.assert_error(
             self.request(self.ann, bytes(300_000), **avatar), 413, "resource_exhausted"
         )
@@ -329,7 +329,7 @@ class Quota(RuleCase):
     def test_an_attachment_from_before_the_ledger_stays_until_it_is_deleted(self) -> None:
         media_url = self.upload(bytes(CHUNK + 1))
         _, file, partition = place_of(media_url)
-        server.call("DeleteRow", **rows_of(self.ann, file)[0])
+        server.call("DeleteRow", **rows_of(self.ann, file)[0], all=True)
         for number in range(2):
             server.call(
                 "DeleteRow",

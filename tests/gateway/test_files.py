@@ -95,7 +95,7 @@ def send_unchecked(user: User, media_url: str) -> dict:
     room = user.call("Send", toUser=unique("friend"), text="x")["conversation"]
     sender = "--from", user.name, "--to", room
     message = run("columba", "send", *sender, "--media-url", media_url, "x")
-    server.call("DeleteRows", **rows_of(User(owner), file)[1])
+    server.call("DeleteRows", **rows_of(User(owner), file)[1], all=True)
     return {"conversation": room, "messageId": message.strip()}
 
 
@@ -119,7 +119,8 @@ class FileCase(Case):
         method: str | None = None,
         **query: object,
     ) -> HTTPResponse:
-        path = "/files?" + urlencode({"conversation": self.room} | query)
+        query = {"conversation": self.room} | query
+        path = "/files?" + urlencode({k: v for k, v in query.items() if v is not None})
         headers = {"Authorization": f"Bearer {user.token}"} | (headers or {})
 
         def final_response() -> HTTPResponse | bool:
@@ -128,7 +129,7 @@ class FileCase(Case):
 
         return eventually(final_response)
 
-    def upload(self, data: bytes, kind: str = "image/png", **query: str) -> str:
+    def upload(self, data: bytes, kind: str = "image/png", **query: str | None) -> str:
         response = self.request(self.ann, data, {"Content-Type": kind}, **query)
         self.assertEqual(response.status, 200, response.body)
         return json.loads(response.body)["mediaUrl"]
@@ -386,7 +387,7 @@ class Serving(FileCase):
             response = self.begin(user, "POST", headers, **query).getresponse()
             self.assertEqual(response.status, status, response.read())
         self.assert_error(self.request(self.ann, bytes(17 * MIB)), 413, "resource_exhausted")
-        self.upload(b"the first message", conversation="", toUser=unique("new"))
+        self.upload(b"the first message", conversation=None, toUser=unique("new"))
 
     def test_files_pass_through_tls(self) -> None:
         certificate, key = certificate_files()

@@ -29,7 +29,7 @@ class OldFiles(RuleCase):
             ledger, references = rows_of(self.ann, place_of(media_url)[1])
             conversation = {"name": "conversation", "text": self.room}
             server.call("PutRow", **ledger, columns=[conversation, overdue(media_url)])
-            server.call("DeleteRows", **references)
+            server.call("DeleteRows", **references, all=True)
         run("columba", "files", "sweep")
         self.assertEqual(stored(unused), 0)
         self.assertEqual(self.avatar_of(self.ann), b"face")
@@ -70,7 +70,7 @@ class OldFiles(RuleCase):
             of_device = ledger | {"rowData": encoded(base64.b64decode(ledger["rowData"]) + b"\1")}
             size = {"name": "bytes", "data": encoded(len(b"heron").to_bytes(8))}
             server.call("PutRow", **of_device, columns=[size, overdue(media_url, unsent_s)])
-            server.call("DeleteRow", **ledger)
+            server.call("DeleteRow", **ledger, all=True)
         run("columba", "files", "sweep")
         self.assertEqual([stored(media_url) for media_url in files.values()], [1, 0])
 

@@ -312,10 +312,11 @@ class Scenarios:
         return self.row_write(self.put("first"))
 
     def DeleteRow(self) -> Scenario:
-        return self.row_write(Call(server, "DeleteRow", **self.row))
+        return self.row_write(Call(server, "DeleteRow", **self.row, all=True))
 
     def DeleteRows(self) -> Scenario:
-        return self.row_write(Call(server, "DeleteRows", table="repeats", partition=self.room))
+        place = {"table": "repeats", "partition": self.room}
+        return self.row_write(Call(server, "DeleteRows", **place, all=True))
 
     def WriteRows(self) -> Scenario:
         change = {"row": self.row["row"], "action": "ROW_ACTION_DELETE"}

@@ -77,7 +77,7 @@ class ReportedFiles(RuleCase):
         message, media_url = self.attach(ann, ben, b"heron")
         entry, _ = rows_of(self.ann, place_of(media_url)[1])
         entry["rowData"] = encoded(base64.b64decode(entry["rowData"]) + b"\1")
-        server.call("DeleteRow", **entry)
+        server.call("DeleteRow", **entry, all=True)
         report = self.report(message)
         for _ in range(2):
             ann.do("files", "delete", media_url, keys=False)

@@ -81,7 +81,7 @@ class Reports(Case):
                       historyFrom="HISTORY_FROM_JOINING")
         self.eve.call("AddMembers", conversation=self.room, members=[newcomer.name])
         self.assert_error(newcomer.ask("Report", **message), 404, "not_found")
-        for fields, words in [({"messageId": ""}, "either"), ({"evidence": "?"}, "Base64"),
+        for fields, words in [({"messageId": None}, "either"), ({"evidence": "?"}, "Base64"),
                               ({"reason": "x" * 1025}, "limit is 1024")]:
             self.assertIn(words, self.ben.ask("Report", **message | fields).body.decode())
         self.assertEqual(reports_in(self.room), [])

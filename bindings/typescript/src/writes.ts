@@ -99,6 +99,10 @@ export class OrderingTransport implements Transport {
     const deadline = new Deadline(timeoutMs ?? this.transport.timeoutMs, signal);
     // The application may reuse its object while the call waits.
     const call = { method, input: { ...input } as typeof input & Fields, headers: new Headers(header), deadline, context };
+    // Protobuf would not send the empty id, and without one these calls cover every message.
+    if (["markRead", "clearConversation"].includes(method.localName) && call.input.messageId === "" && !call.input.$typeName) {
+      throw new ConnectError("messageId: is empty; give it a value, or omit it", Code.InvalidArgument);
+    }
     const write = METHODS[method.localName as keyof typeof METHODS];
     return write === "unordered" ? this.request(call) : this.enqueue(call, write);
   };
