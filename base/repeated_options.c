@@ -13,6 +13,7 @@
 struct shadow {
     struct poptOption rows[OPTIONS_MAX + 1];
     bool is_watched[OPTIONS_MAX];
+    bool may_be_empty[OPTIONS_MAX];
     char *values[OPTIONS_MAX];
     int count;
 };
@@ -34,6 +35,7 @@ static void row_add(struct shadow *shadow, const struct poptOption *row)
         .val = shadow->count + 1,
     };
     shadow->is_watched[shadow->count] = has_value && type != POPT_ARG_ARGV;
+    shadow->may_be_empty[shadow->count] = row->val == OPTION_MAY_BE_EMPTY;
     shadow->count++;
 }
 
@@ -77,4 +79,22 @@ void repeated_options_find(int argc, const char **argv, const struct poptOption 
 void repeated_option_print(void *program, const char *name)
 {
     fprintf(stderr, "%s: " REPEATED_OPTION_WARNING "\n", (const char *)program, name);
+}
+
+const char *empty_option_find(int argc, const char **argv, const struct poptOption *table,
+                              unsigned flags)
+{
+    struct shadow shadow = {0};
+    const char *name = NULL;
+    table_add(&shadow, table);
+    poptContext parser = poptGetContext(NULL, argc, argv, shadow.rows, flags);
+    for (int code = poptGetNextOpt(parser); code > 0; code = poptGetNextOpt(parser)) {
+        char *value = poptGetOptArg(parser);
+        if (name == NULL && value != NULL && *value == '\0' && !shadow.may_be_empty[code - 1]) {
+            name = shadow.rows[code - 1].longName;
+        }
+        free(value);
+    }
+    poptFreeContext(parser);
+    return name;
 }

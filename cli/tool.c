@@ -26,8 +26,7 @@ static bool option_set(struct tool *tool, struct columba_options *options, const
 
 const char *tool_keyspace(const struct tool *tool)
 {
-    const char *keyspace = tool->keyspace ? tool->keyspace : getenv("COLUMBA_KEYSPACE");
-    return keyspace && *keyspace ? keyspace : NULL;
+    return tool->keyspace ? tool->keyspace : getenv("COLUMBA_KEYSPACE");
 }
 
 static bool keyspace_set(struct tool *tool, struct columba_options *options,
@@ -50,13 +49,8 @@ static bool options_fill(struct tool *tool, struct columba_options *options,
 {
     const char *contact = tool->contact ? tool->contact : getenv("COLUMBA_CONTACT");
     const char *name = tool->contact ? "--contact" : "COLUMBA_CONTACT";
-    /* An unset variable in a script must not turn an order on the node of this machine. */
-    if (tool->is_administrator && tool->contact && !tool->contact[0]) {
-        *out_exit = tool_wrong(tool, "--contact is empty: name a node, or omit the option");
-        return false;
-    }
     /* Without contacts, the library would take COLUMBA_KEYSPACE even where it does not apply. */
-    contact = contact && contact[0] ? contact : "127.0.0.1";
+    contact = contact ? contact : "127.0.0.1";
     if (!option_set(tool, options, name, columba_options_set_contacts(options, contact),
                     out_exit)) {
         return false;

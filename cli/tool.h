@@ -22,6 +22,8 @@
 #include <columba.h>
 #include <columba_files.h>
 
+#include "base/repeated_options.h"
+
 enum tool_exit { TOOL_DONE = 0, TOOL_USAGE = 1, TOOL_FAILED = 2 };
 
 /* What a program's manual page says beside its commands and options. */
@@ -96,6 +98,13 @@ struct tool {
     struct columba_bucket bucket;
 };
 
+struct tool_argument {
+    const char *word; /* the sub-command; NULL: the command has none */
+    size_t position;  /* from 1, counting the sub-command */
+};
+
+#define TOOL_EMPTY_ARGUMENTS_MAX 3
+
 /* A row of a program's command table. Help, manual page, completion, suggestions and
  * docs/reference/commands.md are all made from these rows. Texts are ASCII. */
 struct tool_command {
@@ -107,6 +116,8 @@ struct tool_command {
     const char *usage;
     const char *text;     /* one paragraph a line; it is wrapped when printed */
     const char *examples; /* shell lines of at most 78 columns */
+    /* Any other empty argument is a usage error. For options, see OPTION_MAY_BE_EMPTY. */
+    struct tool_argument may_be_empty[TOOL_EMPTY_ARGUMENTS_MAX];
 };
 
 /* The row of the `completion` command, which every program has. */

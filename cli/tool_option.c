@@ -8,7 +8,6 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "base/repeated_options.h"
 #include "cli/suggestion.h"
 #include "cli/tool.h"
 
@@ -142,9 +141,10 @@ static enum tool_exit unknown_option(struct tool *tool, const char *given,
                       tool->command ? " (put -- before an argument that starts with a dash)" : "");
 }
 
-/* Runs popt over everything; TOOL_USAGE with a message for what it refuses. */
+/* Runs popt over everything; TOOL_USAGE with a message for what it refuses. `empty` is the result
+ * of empty_option_find. */
 static enum tool_exit read_options(struct tool *tool, poptContext context,
-                                   const struct poptOption *own)
+                                   const struct poptOption *own, const char *empty)
 {
     int code;
     while ((code = poptGetNextOpt(context)) > 0) {
@@ -156,7 +156,8 @@ static enum tool_exit read_options(struct tool *tool, poptContext context,
         return tool_wrong(tool, "%s: %s", poptBadOption(context, POPT_BADOPTION_NOALIAS),
                           poptStrerror(code));
     }
-    return check_values(tool);
+    return empty != NULL ? tool_wrong(tool, "--%s " OPTION_EMPTY_PROBLEM, empty)
+                         : check_values(tool);
 }
 
 static bool is_own_word(const struct tool *tool, const char *word)
@@ -213,7 +214,8 @@ enum tool_exit tool_parse_globals(struct tool *tool, int argc, const char **argv
     tool->is_json = asks_for_json(argc, argv);
     poptContext context =
         poptGetContext(tool->program, argc, argv, options, POPT_CONTEXT_POSIXMEHARDER);
-    enum tool_exit result = read_options(tool, context, NULL);
+    enum tool_exit result = read_options(
+        tool, context, NULL, empty_option_find(argc, argv, options, POPT_CONTEXT_POSIXMEHARDER));
     int left_count = (int)count_arguments(poptGetArgs(context));
     *out_argc = 0;
     if (result != TOOL_DONE) {
@@ -275,6 +277,47 @@ void tool_suggest_subcommand(const struct tool *tool)
     }
 }
 
+static bool argument_may_be_empty(const struct tool *tool, size_t index)
+{
+    for (size_t i = 0; tool->chosen != NULL && i < TOOL_EMPTY_ARGUMENTS_MAX; i++) {
+        const struct tool_argument *marked = &tool->chosen->may_be_empty[i];
+        if (marked->position == index + 1 &&
+            (marked->word == NULL || strcmp(marked->word, tool->arguments[0]) == 0)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* False: said. An option takes the place of its variable. */
+static bool variables_check(struct tool *tool)
+{
+    const struct {
+        const char *name;
+        const char *option;
+    } variables[] = {
+        {"COLUMBA_CONTACT", tool->contact},
+        {"COLUMBA_KEYSPACE", tool->keyspace},
+        {"COLUMBA_IDENTITY", tool->identity},
+        {"COLUMBA_GATEWAY", tool->gateway},
+        {"COLUMBA_JWT", tool->jwt_file},
+        {"COLUMBA_JWT_KEY", NULL},
+        {"COLUMBA_DEVICE", NULL},
+        {"COLUMBA_DEVICE_SECRET", NULL},
+        {"COLUMBA_STORE_KEY_FILE", NULL},
+        {"COLUMBA_PASSPHRASE_FILE", NULL},
+        {"COLUMBA_ENDPOINT_AUTHORIZATION", NULL},
+    };
+    for (size_t i = 0; i < sizeof(variables) / sizeof(variables[0]); i++) {
+        const char *value = getenv(variables[i].name);
+        if (variables[i].option == NULL && value != NULL && *value == '\0') {
+            tool_wrong(tool, "%s is empty: give it a value, or unset it", variables[i].name);
+            return false;
+        }
+    }
+    return true;
+}
+
 static bool check_arguments(struct tool *tool, size_t arguments_min, size_t arguments_max)
 {
     static const char *none[] = {NULL};
@@ -289,6 +332,12 @@ static bool check_arguments(struct tool *tool, size_t arguments_min, size_t argu
         tool_wrong(tool, "unexpected argument '%s' (quote text that contains spaces)",
                    tool->arguments[arguments_max]);
         return false;
+    }
+    for (size_t i = 0; i < tool->argument_count; i++) {
+        if (tool->arguments[i][0] == '\0' && !argument_may_be_empty(tool, i)) {
+            tool_wrong(tool, "argument %zu is empty: give it a value", i + 1);
+            return false;
+        }
     }
     return true;
 }
@@ -313,7 +362,7 @@ bool tool_parse(struct tool *tool, int argc, const char **argv, const struct pop
         return false;
     }
     tool->context = poptGetContext(tool->program, argc, argv, table, 0);
-    *out_exit = read_options(tool, tool->context, options);
+    *out_exit = read_options(tool, tool->context, options, empty_option_find(argc, argv, table, 0));
     if (*out_exit != TOOL_DONE) {
         return false;
     }
@@ -331,6 +380,6 @@ bool tool_parse(struct tool *tool, int argc, const char **argv, const struct pop
     }
     repeated_options_find(argc, argv, table, 0, repeat_warn, tool);
     *out_exit = TOOL_USAGE;
-    return check_arguments(tool, arguments_min, arguments_max) &&
+    return check_arguments(tool, arguments_min, arguments_max) && variables_check(tool) &&
            (!tool->is_csv || tool_csv_choose(tool));
 }

@@ -10,10 +10,10 @@ gateway_is_running() { process_find "$dir/gateway.pid"; }
 
 gateway_keys_make() {
     [[ -e $dir/keys/gateway.service ]] ||
-        COLUMBA_KEYSPACE='' "$bin/columbactl" keys service gateway --in "$dir/keys" >/dev/null
+        env -u COLUMBA_KEYSPACE "$bin/columbactl" keys service gateway --in "$dir/keys" >/dev/null
     ln -sf keys/gateway.service "$dir/gateway.identity"
     [[ -e $dir/keys/gateway.issuer ]] ||
-        COLUMBA_KEYSPACE='' "$bin/columbactl" keys issuer gateway --in "$dir/keys" >/dev/null
+        env -u COLUMBA_KEYSPACE "$bin/columbactl" keys issuer gateway --in "$dir/keys" >/dev/null
     ln -sf keys/gateway.issuer "$dir/gateway.issuer"
     [[ -s $dir/gateway.secret ]] || (umask 077 && head -c 32 /dev/urandom | base64 >"$dir/gateway.secret")
 }

@@ -169,7 +169,8 @@ static struct columba_future *delete_start(struct call *call, const void *input)
     write.columns = columns_read(call, request->columns, request->n_columns);
     write.column_count = request->n_columns;
     write.for_good = request->permanently;
-    input_require(call, request->n_columns > 0 ? !request->all : request->all || request->permanently,
+    input_require(call,
+                  request->n_columns > 0 ? !request->all : request->all || request->permanently,
                   "give either `columns`, or set `all` to delete the whole row");
     const struct columba_row_condition condition = condition_read(call, request->condition);
     const struct columba_call *options = options_at(call, request->consistency);

@@ -104,7 +104,8 @@ void http_stop(struct http_server *server);
 const char *http_header(const struct http_request *request, const char *name);
 /* Decodes a parameter of the query; "" if it is absent. False: it does not fit, or has a NUL. */
 bool http_query(const struct http_request *request, const char *name, char *out, size_t size);
-/* The name of a parameter that is given without a value, other than `except`. NULL: there is none. */
+/* The name of a parameter that is given without a value, other than `except`. NULL: there is none.
+ */
 const char *http_query_find_empty(const struct http_request *request, const char *except);
 /* Decodes any percent-encoded text, as http_query does. */
 bool http_unescape(struct slice text, char *out, size_t size);

@@ -22,7 +22,8 @@
 bool call_time_read(struct call *call);
 /* Gives a write without the header its time. False: it must not start; see the status. */
 bool call_time_start(struct call *call, const ProtobufCMessage *input);
-/* True: the call has lost to a concurrent one, and must start again from `input`, without a time. */
+/* True: the call has lost to a concurrent one, and must start again from `input`, without a time.
+ */
 bool call_time_is_concurrent(const struct call *call, const struct columba_error_info *error);
 /* After TOO_LATE, makes the status name the time to use. */
 void call_time_explain(struct call *call, const struct columba_error_info *error);

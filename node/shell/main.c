@@ -198,6 +198,7 @@ static int arguments_read(int argc, const char **argv, struct arguments *out_arg
     repeated_options_find(argc, argv, table, 0, repeated_option_print, "columbad");
     poptContext context = poptGetContext("columbad", argc, argv, table, 0);
     int result = poptGetNextOpt(context);
+    const char *empty = empty_option_find(argc, argv, table, 0);
     int code = -1;
     if (result == OPTION_HELP) {
         poptPrintHelp(context, stdout, 0);
@@ -209,6 +210,9 @@ static int arguments_read(int argc, const char **argv, struct arguments *out_arg
     } else if (result < -1) {
         code = arguments_wrong(context, poptBadOption(context, POPT_BADOPTION_NOALIAS),
                                poptStrerror(result));
+    } else if (empty != NULL) {
+        say("columbad: --%s " OPTION_EMPTY_PROBLEM, empty);
+        code = EXIT_USAGE;
     } else if (poptPeekArg(context) != NULL) {
         code = arguments_wrong(context, poptPeekArg(context), "not an option");
     } else if (out_arguments->version) {

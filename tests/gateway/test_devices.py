@@ -167,8 +167,8 @@ class DevicesTest(Case):
 
         def columba(user, sid, *words, keys=keys):
             jwt = token(sub=user.name, did=None, sid=sid, iat=time.time())
-            return run("columba", "--gateway", url, *words, "--device", "monday", "--keys",
-                       keys + user.name, COLUMBA_JWT=jwt, COLUMBA_IDENTITY="")
+            return run("env", "-u", "COLUMBA_IDENTITY", "columba", "--gateway", url, *words,
+                       "--device", "monday", "--keys", keys + user.name, COLUMBA_JWT=jwt)
 
         old_client = User(ben.name, did=None, sid="monday")
         old_client.link(url)
@@ -196,9 +196,9 @@ class DevicesTest(Case):
     def test_the_tool_takes_a_device_from_the_environment(self):
         ann = Installation(unique("ann"), "shell")
         ann.call("GetIdentity")
-        for secret, words in (ann.secret, ""), ("t" * 22, "UNLINKED"), ("", "names no device"):
-            done = run("columba", "inbox", ann.name, COLUMBA_JWT=ann.token,
-                       COLUMBA_DEVICE="shell", COLUMBA_DEVICE_SECRET=secret)
+        for secret, words in (ann.secret, ""), ("t" * 22, "UNLINKED"), (None, "names no device"):
+            done = run("columba", "inbox", ann.name, COLUMBA_JWT=ann.token, COLUMBA_DEVICE="shell",
+                       **{"COLUMBA_DEVICE_SECRET": secret} if secret else {})
             self.assertEqual(done.returncode == 0, not words, done.stderr)
             self.assertIn(words, done.stderr)
 

@@ -375,7 +375,7 @@ class KeySets(Case):
                                 ("--oidc-issuer", self.serve(host="127.0.0.2").url, "https://"),
                                 (issuer + "?tenant=a", "query"), (issuer + DISCOVERY, "leave out"),
                                 (issuer.replace("//", "//me@"), "without a user"),
-                                ("--oidc-issuer=", "https://"), (issuer, *usual, "either"),
+                                ("--oidc-issuer=", "is empty"), (issuer, *usual, "either"),
                                 (*usual, "--jwks-refresh=0", "--jwks-refresh"),
                                 (*usual, "--jwks-ca", CLUSTER / "absent", "cannot read"),
                                 (*usual, "--jwt-algorithm=RS256", "only to --jwt-key")]:

@@ -80,7 +80,7 @@ Who cannot send a key gets a token. It is good once, and is not used up by a mis
   [2] columba: redeeming the token: NO_NODE: 127.xxx
   $ briefly columba enrol dora.user --token $token --consistency SOME
   [1] columba: --consistency: there is no level 'SOME'; --help lists the levels
-  $ COLUMBA_IDENTITY= columba enrol dora.user --token $token --user dora; holds dora.user; who dora.user dora
+  $ env -u COLUMBA_IDENTITY columba enrol dora.user --token $token --user dora; holds dora.user; who dora.user dora
   dora.user
   600 dora.user: cluster certificate issuer key
   [0] 

@@ -184,9 +184,12 @@ What else may go wrong:
   columba: cannot write to standard output
   [2]
   $ columba export --user '' garden
-  {"error":{"code":"INVALID",*}} (glob)
-  ! columba: reading the inbox of : INVALID: the name of the user is missing
-  [2]
+  ! columba: --user is empty: give it a value, or omit it
+  ! usage: columba export CONVERSATION... [--user USER] [--output FILE]
+  !        columba export --user USER [--output FILE]
+  !        columba export --all [--output FILE]
+  !        columba --help lists commands and options
+  [1]
 
 Names that begin alike are different ones, and what is counted adds up.
 

@@ -126,7 +126,8 @@ Where the disk fails, nothing is left of the new one, and the old one stays.
 What is refused:
 
   $ for name in '' .n a/b 'a b' $'a\tb'; do briefly columbactl keys node "$name"; done | uniq -c
-        5 [1] columbactl: expected one NAME without spaces or / that does not start with a dot
+        1 [1] columbactl: argument 2 is empty: give it a value
+        4 [1] columbactl: expected one NAME without spaces or / that does not start with a dot
   $ for words in node 'node a b' 'rotate user' 'revoke user'; do briefly columbactl keys $words; done | uniq -c
         4 [1] columbactl: expected one NAME without spaces or / that does not start with a dot
   $ briefly columbactl keys user $'a\nb'; briefly columbactl keys user k/../../a
@@ -176,4 +177,4 @@ COLUMBA_KEYSPACE limits a new identity as --keyspace does. It leaves a rotation 
   $ COLUMBA_KEYSPACE=shop columbactl keys operator ops --in names
   names/ops.operator
   $ briefly columbactl keys service app --keyspace '' --in names
-  [1] columbactl: --keyspace is empty: name the keyspace to limit the identity to
+  [1] columbactl: --keyspace is empty: give it a value, or omit it

@@ -65,7 +65,7 @@ What is wrong with a command about conversations is said before any node is aske
   ! columba: set needs a name and a non-empty value
   ! columba: remove needs a name and no value
   ! columba: expected the sub-command set or remove
-  ! columba: set needs a name and a non-empty value
+  ! columba: argument 3 is empty: give it a value
 
   $ each 'history trip' --limit={0,1000001} --{before,after,around,type}=x --at=0 --{at=5,around=$id}' --limit=1001'
   ! columba: --limit must be a number from 1 to 1000000, not '0'

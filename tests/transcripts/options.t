@@ -230,7 +230,7 @@ variable is none.
   ! columba: this device has no store for ann * (glob)
   $ COLUMBA_CONTACT=here:there columba presence ann --contact $net.1
   never seen
-  $ COLUMBA_CONTACT= refusal columba --consistency MOST ping
+  $ refusal columba --consistency MOST ping
   ! columba: --consistency: there is no level 'MOST'; --help lists the levels
   [1]
   $ long=$(printf %065d 0); refusal columba --keyspace $long ping
@@ -241,7 +241,7 @@ variable is none.
   [1]
   $ COLUMBA_KEYSPACE=$long columba presence ann --keyspace chat
   never seen
-  $ COLUMBA_KEYSPACE= columba presence ann --timeout 09999
+  $ columba presence ann --timeout 09999
   never seen
   $ columba presence ann --keyspace other
   ! columba: reading the presence of ann: UNKNOWN_KEYSPACE: 127.xxx.xxx.1:7411: the cluster has no such keyspace: there is no keyspace "other": the only keyspace is "chat"
@@ -296,11 +296,11 @@ The variable never lets a command take something from keyspaces that it does not
 An empty value, as of an unset variable, does not select a default for what cannot be undone.
 
   $ misused columbactl erase user nobody --yes --keyspace ''
-  ! columbactl: --keyspace is empty: name the keyspace to erase from
+  ! columbactl: --keyspace is empty: give it a value, or omit it
   $ misused columbactl backup --to '' --keep 1
-  ! columbactl: --to is empty: omit it to prune backup_directory
+  ! columbactl: --to is empty: give it a value, or omit it
   $ misused columbactl status --contact ''
-  ! columbactl: --contact is empty: name a node, or omit the option
+  ! columbactl: --contact is empty: give it a value, or omit it
 
 Output that is lost is a failure, however much it was.
 

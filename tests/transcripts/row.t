@@ -107,7 +107,7 @@ A range is from a key up to before another one. `next` is the cursor of the rows
   $ columba row delete letters all --to d; keys letters all
   [["d"],false,null]
   $ columba row delete letters all '' | head -n 1; keys letters all
-  ! columba: delete of row  in letters all: INVALID: the row key is empty: it needs at least 1 byte
+  ! columba: argument 4 is empty: give it a value
   [["d"],false,null]
   $ columba row delete files ann --all; columba row scan files ann --format json
   {"table":"files","partition":"ann","rows":[],"more":false,"next":null}

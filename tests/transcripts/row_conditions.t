@@ -87,11 +87,11 @@ All rows of a partition have to be meant: a bound that is empty, as a variable t
   $ misused columba row delete t p
   ! columba: ROW is missing: name a row, or pass --all to delete all rows
   $ misused columba row delete t p --from '' --to ''
-  ! columba: ROW is missing: name a row, or pass --all to delete all rows
+  ! columba: --from is empty: give it a value, or omit it
   $ misused columba row delete t p --from a --to ''
-  ! columba: --to is empty: omit it to delete through the last row
+  ! columba: --to is empty: give it a value, or omit it
   $ misused columba row delete t p --from '' --to s
-  ! columba: --from is empty: omit it to delete from the first row
+  ! columba: --from is empty: give it a value, or omit it
   $ misused columba row delete t p --all --for-good
   ! columba: --for-good applies only to delete of one named row
 

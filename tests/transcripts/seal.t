@@ -24,7 +24,7 @@ From then on they need the key, as bytes or as digits, by an option or else by a
   [2]
   $ here secure devices ann --store-key-file hex
   secure terminal  since <now>
-  $ COLUMBA_STORE_KEY_FILE=hex COLUMBA_PASSPHRASE_FILE= here search ann word
+  $ COLUMBA_STORE_KEY_FILE=hex here search ann word
   $ COLUMBA_STORE_KEY_FILE=other COLUMBA_PASSPHRASE_FILE=other here search ann word --store-key-file raw
   $ quietly columba archive key ann --store-key-file <(cat raw)
 

@@ -96,11 +96,13 @@ Keys are of no use without --secure.
   ! usage: columba sync USER [--device DEVICE] [--secure]
   !        columba --help lists commands and options
   [1]
-  $ columba sync bob --store-key-file file | head -n 1; columba listen bob --passphrase-file file --device '' | head -n 1
+  $ columba sync bob --store-key-file file | head -n 1; columba listen bob --passphrase-file file | head -n 1
   ! columba: --keys, --store-key-file and --passphrase-file apply only with --secure
   ! columba: --keys, --store-key-file and --passphrase-file apply only with --secure
   $ columba sync bob --device ''
-  ! columba: listening: INVALID: the name of the device is missing
+  ! columba: --device is empty: give it a value, or omit it
+  ! usage: columba sync USER [--device DEVICE] [--secure]
+  !        columba --help lists commands and options
   [1]
 
 Without a node `sync` fails, and `listen` goes on asking until it is ended.

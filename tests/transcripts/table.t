@@ -73,9 +73,9 @@ Truncating and dropping need a confirmation, and spare Columba's own tables.
   $ columba table drop orders 2>&1 | head -1
   ! columba: this deletes all rows of orders and cannot be undone: add --yes
   $ COLUMBA_KEYSPACE= misused columba table drop names --yes
-  ! columba: COLUMBA_KEYSPACE is empty: name the table's keyspace, or unset the variable
+  ! columba: COLUMBA_KEYSPACE is empty: give it a value, or unset it
   $ COLUMBA_KEYSPACE= misused columba table truncate names --yes
-  ! columba: COLUMBA_KEYSPACE is empty: name the table's keyspace, or unset the variable
+  ! columba: COLUMBA_KEYSPACE is empty: give it a value, or unset it
   $ columba table drop 'mls files' --yes
   ! columba: dropping the table: *belongs to Columba itself* (glob)
   [2]

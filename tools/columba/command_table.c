@@ -15,6 +15,7 @@ const struct tool_command command_table[] = {
                 "a send is unknown, repeat it with --id: it is never stored twice.",
         .examples = "columba send --from ann --to garden \"The tomatoes are ripe\"\n"
                     "date | columba send --from ann --to-user bob --expires 24h -",
+        .may_be_empty = {{NULL, 1}},
     },
     {
         .name = "history",
@@ -58,6 +59,7 @@ const struct tool_command command_table[] = {
         .text = "Replaces the text of a message that USER sent, and prints the id of the change. "
                 "If the outcome is unknown, repeat the edit with --change.",
         .examples = "columba edit --from ann --to garden --message \"$ID\" \"Almost ripe\"",
+        .may_be_empty = {{NULL, 1}},
     },
     {
         .name = "delete",
@@ -79,6 +81,7 @@ const struct tool_command command_table[] = {
         .text = "Sets USER's reaction to a message, replacing any earlier one. An empty REACTION "
                 "removes it.",
         .examples = "columba react --from bob --to garden --message \"$ID\" +1",
+        .may_be_empty = {{NULL, 1}},
     },
     {
         .name = "pin",
@@ -130,6 +133,7 @@ const struct tool_command command_table[] = {
                 "banned users.",
         .examples = "columba conversation create garden --member ann --member bob\n"
                     "columba conversation set garden --retention 30d",
+        .may_be_empty = {{"title", 3}},
     },
     {
         .name = "members",
@@ -319,6 +323,7 @@ const struct tool_command command_table[] = {
             "that this device has rejected.",
         .examples = "columba secure devices ann\n"
                     "columba secure send ann garden \"The key is under the pot\"",
+        .may_be_empty = {{"send", 4}, {"edit", 5}, {"react", 5}},
     },
     {
         .name = "archive",
@@ -427,6 +432,7 @@ const struct tool_command command_table[] = {
             "Revision 0 means never written. Of several concurrent changes, at most one succeeds.",
         .examples = "columba cas handle/ann user-17 --revision 0\n"
                     "columba cas handle/ann",
+        .may_be_empty = {{NULL, 2}},
     },
     {
         .heading = "Import and export",

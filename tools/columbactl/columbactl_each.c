@@ -542,8 +542,6 @@ enum tool_exit each_backup(struct tool *tool, int argc, const char **argv)
                                       "--snapshot do not apply");
         } else if (verifies) {
             result = backups_verify(tool, given.node);
-        } else if (prunes && given.to && !given.to[0]) {
-            result = tool_wrong(tool, "--to is empty: omit it to prune backup_directory");
         } else if (given.snapshot) {
             result =
                 given.to || given.label || prunes

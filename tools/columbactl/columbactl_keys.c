@@ -297,9 +297,6 @@ static const char *option_astray(const struct tool *tool, const struct keys *key
          !takes_scope(certificate_kind_find(slice_of_text(tool->arguments[rotates ? 1 : 0]))))) {
         return "--keyspace applies only when creating a service, user or issuer";
     }
-    if (tool->keyspace != NULL && tool->keyspace[0] == '\0') {
-        return "--keyspace is empty: name the keyspace to limit the identity to";
-    }
     return keys->key != NULL && !has_name ? "--key applies only to a named identity" : NULL;
 }
 

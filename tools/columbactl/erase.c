@@ -247,9 +247,6 @@ enum tool_exit erase_command(struct tool *tool, int argc, const char **argv)
     if (!subject_parse(tool, is_status ? 1 : 0, &order)) {
         return tool_wrong(tool, "expected user NAME [--messages], or conversation NAME");
     }
-    if (!is_status && tool->keyspace != NULL && tool->keyspace[0] == '\0') {
-        return tool_wrong(tool, "--keyspace is empty: name the keyspace to erase from");
-    }
     if (!is_confirmed && !is_status) {
         return tool_wrong(tool,
                           "an erasure cannot be undone, not even by a restore: confirm with --yes");

@@ -7,9 +7,13 @@
 
 struct poptOption details_avatar_option(struct details_options *options)
 {
-    return (struct poptOption){
-        "avatar", 0, POPT_ARG_STRING, &options->avatar, 0, "set the picture's URL; '' removes it",
-        "URL"};
+    return (struct poptOption){"avatar",
+                               0,
+                               POPT_ARG_STRING,
+                               &options->avatar,
+                               OPTION_MAY_BE_EMPTY,
+                               "set the picture's URL; '' removes it",
+                               "URL"};
 }
 
 struct poptOption details_field_option(struct details_options *options)
@@ -18,7 +22,7 @@ struct poptOption details_field_option(struct details_options *options)
                                0,
                                POPT_ARG_ARGV,
                                &options->assignments,
-                               0,
+                               OPTION_MAY_BE_EMPTY,
                                "replace all application fields; repeatable; '' removes them",
                                "NAME=VALUE"};
 }

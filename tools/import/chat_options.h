@@ -77,7 +77,7 @@ struct chat_options {
     {"dialect", 0, POPT_ARG_STRING, &(options)->csv.dialect, 0, \
      "csv: standard, cqlsh, cqlsh-old, dsbulk, postgres-text, mysql or plain (default: " \
      "stop if the file has two readings)", "NAME"}, \
-    {"null", 0, POPT_ARG_STRING, &(options)->csv.nulls, 0, \
+    {"null", 0, POPT_ARG_STRING, &(options)->csv.nulls, OPTION_MAY_BE_EMPTY, \
      "csv: words that mean no value, except in the content (default: NULL, NA, None and the " \
      "like)", "WORD,..."}, \
     {"time-format", 0, POPT_ARG_STRING, &(options)->csv.time_format, 0, \

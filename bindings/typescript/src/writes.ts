@@ -1,7 +1,7 @@
 // Makes every write safe to repeat, and keeps the writes to one target in the order of their calls.
 
 import { type DescMessage, type DescMethodUnary, type MessageInitShape, create } from "@bufbuild/protobuf";
-import { type CallOptions, ConnectError, type Transport, type UnaryResponse } from "@connectrpc/connect";
+import { type CallOptions, Code, ConnectError, type Transport, type UnaryResponse } from "@connectrpc/connect";
 import { NIL as NIL_UUID } from "uuid";
 import { ClusterClock, Moment } from "./clock.js";
 import {
@@ -100,7 +100,7 @@ export class OrderingTransport implements Transport {
     // The application may reuse its object while the call waits.
     const call = { method, input: { ...input } as typeof input & Fields, headers: new Headers(header), deadline, context };
     // Protobuf would not send the empty id, and without one these calls cover every message.
-    if (["markRead", "clearConversation"].includes(method.localName) && call.input.messageId === "" && !call.input.$typeName) {
+    if (["markRead", "clearConversation"].includes(method.localName) && call.input.messageId === "" && !("$typeName" in input)) {
       throw new ConnectError("messageId: is empty; give it a value, or omit it", Code.InvalidArgument);
     }
     const write = METHODS[method.localName as keyof typeof METHODS];

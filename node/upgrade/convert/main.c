@@ -174,8 +174,12 @@ int main(int argc, const char **argv)
     poptContext context = poptGetContext("columba-convert", argc, argv, table, 0);
     int result = poptGetNextOpt(context);
     const char **directories = poptGetArgs(context);
+    const char *empty = empty_option_find(argc, argv, table, 0);
     int code = EXIT_SUCCESS;
-    if (result < -1) {
+    if (empty != NULL) {
+        convert_say("--%s " OPTION_EMPTY_PROBLEM, empty);
+        code = EXIT_USAGE;
+    } else if (result < -1) {
         convert_say("%s: %s; see --help", poptBadOption(context, 0), poptStrerror(result));
         code = EXIT_USAGE;
     } else if (arguments.shows_help != 0) {

@@ -571,7 +571,7 @@ static void a_talk_goes_on_behind_a_line_that_was_refused_and_fails_in_the_end(v
     ended(0, 0, "alice: x\n");
 }
 
-static void an_empty_keyspace_in_the_environment_is_none(void **state)
+static void an_empty_keyspace_in_the_environment_is_an_error(void **state)
 {
     (void)state;
     file_add("key", "%064d", 1);
@@ -579,7 +579,7 @@ static void an_empty_keyspace_in_the_environment_is_none(void **state)
     setenv("COLUMBA_KEYSPACE", "", 1);
     const int code = command("secure refused alice");
     unsetenv("COLUMBA_KEYSPACE");
-    ended(code, 2, "it is encrypted"); /* the same device, and no new one */
+    ended(code, 1, "COLUMBA_KEYSPACE is empty");
 }
 
 int commands_parts_tests(void)
@@ -603,7 +603,7 @@ int commands_parts_tests(void)
         COMMANDS_TEST(an_encrypted_message_and_its_changes_are_told_by_the_ids_that_nodes_have),
         COMMANDS_TEST(each_option_of_a_device_is_let_go_again),
         COMMANDS_TEST(a_talk_goes_on_behind_a_line_that_was_refused_and_fails_in_the_end),
-        COMMANDS_TEST(an_empty_keyspace_in_the_environment_is_none),
+        COMMANDS_TEST(an_empty_keyspace_in_the_environment_is_an_error),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

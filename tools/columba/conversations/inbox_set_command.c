@@ -126,8 +126,8 @@ enum tool_exit inbox_set_command(struct tool *tool, int argc, const char **argv)
          "YES"},
         {"marked-unread", 0, POPT_ARG_STRING, &options.marked_unread, 0,
          "mark as unread: yes or no; the read position does not move", "YES"},
-        {"draft", 0, POPT_ARG_STRING, &options.draft, 0, "save a draft; an empty text removes it",
-         "TEXT"},
+        {"draft", 0, POPT_ARG_STRING, &options.draft, OPTION_MAY_BE_EMPTY,
+         "save a draft; an empty text removes it", "TEXT"},
         {"accept", 0, POPT_ARG_NONE, &options.accepts, 0, "accept the message request", NULL},
         POPT_TABLEEND,
     };

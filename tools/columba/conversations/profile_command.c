@@ -94,8 +94,8 @@ enum tool_exit profile_command(struct tool *tool, int argc, const char **argv)
 {
     struct profile_options options = {0};
     const struct poptOption table[] = {
-        {"name", 0, POPT_ARG_STRING, &options.name, 0, "set the display name; '' removes it",
-         "NAME"},
+        {"name", 0, POPT_ARG_STRING, &options.name, OPTION_MAY_BE_EMPTY,
+         "set the display name; '' removes it", "NAME"},
         details_avatar_option(&options.details),
         details_field_option(&options.details),
         {"presence", 0, POPT_ARG_STRING, &options.presence, 0,

@@ -232,22 +232,16 @@ static enum tool_exit row_put(struct row_tool *row)
     return row_write(row, true);
 }
 
-/* All rows of a partition have to be meant. An empty bound is usually an unset variable. */
+/* All rows of a partition have to be meant. */
 static enum tool_exit range_delete(struct row_tool *row)
 {
     const struct row_options *options = row->options;
     struct row_bytes from = {0}, to = {0};
     enum tool_exit result = TOOL_USAGE;
-    const bool has_bound = (options->from && options->from[0]) || (options->to && options->to[0]);
+    const bool has_bound = options->from || options->to;
     if (!has_bound && !options->is_all) {
         return tool_wrong(row->tool,
                           "ROW is missing: name a row, or pass --all to delete all rows");
-    }
-    if (has_bound && options->from && !options->from[0]) {
-        return tool_wrong(row->tool, "--from is empty: omit it to delete from the first row");
-    }
-    if (has_bound && options->to && !options->to[0]) {
-        return tool_wrong(row->tool, "--to is empty: omit it to delete through the last row");
     }
     if (!has_bound || (key_take(row, options->from, ROW_KEY_BOUND, &from) &&
                        key_take(row, options->to, ROW_KEY_BOUND, &to))) {

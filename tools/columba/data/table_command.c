@@ -387,18 +387,6 @@ static enum tool_exit run(struct tool *tool, const struct table_options *options
     if (given < action->arguments_min || given > action->arguments_max) {
         return tool_wrong(tool, "expected: table %s%s", action->name, action->usage);
     }
-    /* An empty keyspace is usually an unset variable of a script, and would mean the default one.
-     */
-    if (action->run == table_clear && tool_keyspace(tool) == NULL) {
-        if (tool->keyspace != NULL) {
-            return tool_wrong(tool, "--keyspace is empty: name the table's keyspace");
-        }
-        if (getenv("COLUMBA_KEYSPACE") != NULL) {
-            return tool_wrong(
-                tool,
-                "COLUMBA_KEYSPACE is empty: name the table's keyspace, or unset the variable");
-        }
-    }
     if (action->run == table_clear && !options->is_confirmed) {
         return tool_wrong(tool, "this deletes all rows of %s and cannot be undone: add --yes",
                           table_of(tool));

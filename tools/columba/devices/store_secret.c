@@ -87,7 +87,7 @@ bool secret_ask(struct tool_secret *secret, const char *prompt)
 static bool variable_copy(const char *name, char **out_value)
 {
     const char *value = getenv(name);
-    return !value || !value[0] || (*out_value = strdup(value)) != NULL;
+    return !value || (*out_value = strdup(value)) != NULL;
 }
 
 bool store_secret_read(struct tool *tool)

@@ -377,7 +377,7 @@ enum tool_exit secure_command(struct tool *tool, int argc, const char **argv)
         {"attach", 0, POPT_ARG_STRING, &options.attach, 0, "send: a file to attach", "FILE"},
         {"type", 0, POPT_ARG_STRING, &options.type, 0,
          "the attachment's media type, such as image/jpeg", "TYPE"},
-        {"media-url", 0, POPT_ARG_STRING, &options.media_url, 0,
+        {"media-url", 0, POPT_ARG_STRING, &options.media_url, OPTION_MAY_BE_EMPTY,
          "send: a file to forward; edit: replace the attachment, or remove it with ''", "URL"},
         {"for-me", 0, POPT_ARG_NONE, &options.for_me, 0, "delete: only on USER's own devices",
          NULL},

@@ -66,7 +66,7 @@ static bool cluster_is_there(struct tool *tool)
 {
     enum tool_exit ignored;
     const char *contact = tool->contact ? tool->contact : getenv("COLUMBA_CONTACT");
-    if (!(tool_uses_gateway(tool) || (contact && contact[0])) || !tool_connect(tool, &ignored)) {
+    if (!(tool_uses_gateway(tool) || contact) || !tool_connect(tool, &ignored)) {
         return false;
     }
     const struct columba_call call = {.timeout_ms = tool->timeout ? 0 : DRY_RUN_CONNECT_MS};

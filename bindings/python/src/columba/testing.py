@@ -50,7 +50,6 @@ class Cluster:
                 "COLUMBA_CLUSTER_PORT": str(port),
                 "COLUMBA_CONTACT": self.contacts,
                 "COLUMBA_IDENTITY": str(self.identity_file),
-                "COLUMBA_KEYSPACE": "",
             }
             if not os.environ.get("COLUMBA_CLUSTER_EXTRA"):
                 (self.folder / "extra.yaml").write_text("change_retention: 24h\n")
@@ -76,7 +75,8 @@ class Cluster:
 
     def run(self, *command: str) -> str:
         """Returns the output of a program, as in run("columba-cluster", "kill", "1")."""
-        done = subprocess.run(command, env=os.environ | self.environment, capture_output=True,
+        inherited = {name: value for name, value in os.environ.items() if name != "COLUMBA_KEYSPACE"}
+        done = subprocess.run(command, env=inherited | self.environment, capture_output=True,
                               text=True, check=False)
         if done.returncode != 0:
             raise RuntimeError(f"{command[0]} exited with {done.returncode}: {done.stderr}")
@@ -116,6 +116,7 @@ class Cluster:
 def columba_cluster(monkeypatch: pytest.MonkeyPatch) -> Iterator[Cluster]:
     """An empty one-node Columba cluster, which clients use by default during the test."""
     with Cluster() as cluster:
+        monkeypatch.delenv("COLUMBA_KEYSPACE", raising=False)
         for name, value in cluster.environment.items():
             monkeypatch.setenv(name, value)
         yield cluster
