@@ -178,3 +178,11 @@ test("a slow response does not skew the clock, and a slow link is not measured f
   for (let i = 0; i < 100; i++) assert.equal(await errorAfter(1000), 0);
   assert.ok(measurements > 1 && measurements < 10, `${measurements} measurements`);
 });
+
+test("an empty message id does not stand for every message", async (t) => {
+  const { chat, calls } = start(t);
+  for (const method of ["markRead", "clearConversation"]) {
+    await assert.rejects(chat[method]({ conversation: "club", messageId: "" }), { code: Code.InvalidArgument });
+  }
+  assert.deepEqual(calls, []);
+});
