@@ -19,8 +19,8 @@ static struct columba_future *inbox_start(struct call *call, const void *input)
         .conversation = input_optional(request->conversation),
     };
     /* Also with an administrator's token, the device's events must begin at this call. */
-    call->options.as_user = call->claims.user;
-    call->options.as_device = call->claims.device;
+    call->options.call.as_user = call->claims.user;
+    call->options.call.as_device = call->claims.device;
     return input_is_valid(call) ? columba_inbox(call->client, &read, &call->options.call) : NULL;
 }
 
