@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/assert.h"
+#include "tests/sim/faults/outcast.h"
 #include "tests/sim/faults/stutter.h"
 #include "tests/sim/faults/idle.h"
 #include "tests/sim/faults/community.h"
@@ -24,7 +25,6 @@
 #include "tests/sim/faults/outages.h"
 #include "tests/sim/faults/isolation.h"
 #include "tests/sim/faults/scrubs.h"
-#include "tests/sim/workload/outcast.h"
 #include "tests/sim/workload/pests.h"
 #include "tests/sim/workload/pushes.h"
 #include "tests/sim/workload/receipts.h"

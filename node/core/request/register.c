@@ -3,10 +3,10 @@
  * (coordinator/registers.h).
  */
 #include "base/assert.h"
+#include "node/core/coordinator/messages/epoch_screen.h"
 #include "node/core/coordinator/rows/registers.h"
 #include "node/core/machine/answer.h"
 #include "node/core/request/begin.h"
-#include "node/core/request/epoch_screen.h"
 #include "node/core/request/shared.h"
 #include "node/core/request/table.h"
 #include "node/core/state.h"

@@ -9,12 +9,12 @@
  */
 #include "base/assert.h"
 #include "node/core/coordinator/levels.h"
+#include "node/core/coordinator/messages/epoch_screen.h"
 #include "node/core/coordinator/read/read.h"
 #include "node/core/coordinator/rows/wide_row.h"
 #include "node/core/machine/answer.h"
 #include "node/core/machine/clock.h"
 #include "node/core/request/begin.h"
-#include "node/core/request/epoch_screen.h"
 #include "node/core/request/page.h"
 #include "node/core/request/shared.h"
 #include "node/core/request/table.h"

@@ -1,5 +1,6 @@
 /* The host's connections: handshakes, frames in and out, reconnecting to peers. */
 #include "proto/request.h"
+#include "tests/sim/faults/outcast.h"
 #include "tests/sim/host/host.h"
 
 #include <stdlib.h>
@@ -9,7 +10,6 @@
 #include "proto/keyspace.h"
 #include "tests/sim/faults/stutter.h"
 #include "tests/sim/faults/community.h"
-#include "tests/sim/workload/outcast.h"
 
 #define RECONNECT_MIN_US 50000u
 #define RECONNECT_MAX_US 500000u

@@ -1,4 +1,4 @@
-#include "node/core/request/epoch_screen.h"
+#include "node/core/coordinator/messages/epoch_screen.h"
 
 #include "base/assert.h"
 #include "base/bytes.h"

@@ -1,4 +1,4 @@
-#include "tests/sim/workload/outcast.h"
+#include "tests/sim/faults/outcast.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -238,7 +238,7 @@ static void step_run(void *context, uint64_t argument)
                                    : outcast->step == STEP_LOSS ? loss_of(outcast)
                                                                 : attempt_of(outcast);
     outcast->type = request.type;
-    for (uint16_t i = 0; i < world->plan.node_count; i++) {
+    for (uint32_t i = 0; i < world->plan.node_count; i++) {
         outcast->down_life[i] = world->hosts[i]->state == HOST_DOWN ? world->hosts[i]->life + 1 : 0;
     }
     caller_call(is_backends_step(outcast) ? &outcast->backend : &outcast->user,

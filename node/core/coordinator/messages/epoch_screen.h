@@ -3,8 +3,8 @@
  * (sharing_epoch_of). A register has no timestamp, but each commit is offered in a row before its
  * register is written, so that row tells its time.
  */
-#ifndef COLUMBA_NODE_CORE_REQUEST_EPOCH_SCREEN_H
-#define COLUMBA_NODE_CORE_REQUEST_EPOCH_SCREEN_H
+#ifndef COLUMBA_NODE_CORE_COORDINATOR_EPOCH_SCREEN_H
+#define COLUMBA_NODE_CORE_COORDINATOR_EPOCH_SCREEN_H
 
 #include "node/core/machine/op.h"
 
