@@ -16,7 +16,7 @@ columba_unit_test(signals LIBS columba_stage)
 columba_unit_test(any_request LIBS columba_stage)
 columba_unit_test(channels LIBS columba_stage)
 file(GLOB parts CONFIGURE_DEPENDS
-    ${CMAKE_SOURCE_DIR}/tests/unit/node/core/coordinator/test_coordinator_*.c)
+    ${CMAKE_SOURCE_DIR}/tests/unit/node/core/*/test_coordinator_*.c)
 columba_unit_test(coordinator LIBS columba_stage columba_client_core
     SOURCES mishap.c ${CMAKE_SOURCE_DIR}/tests/unit/node/core/coordinator/coordinator_world.c ${parts})
 columba_unit_test(outsiders LIBS columba_stage)

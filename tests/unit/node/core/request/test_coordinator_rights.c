@@ -1,5 +1,5 @@
 /* A user's rights are checked at the keyspace's level, and end when the user leaves. */
-#include "coordinator_world.h"
+#include "tests/unit/node/core/coordinator/coordinator_world.h"
 
 #include "proto/request.h"
 #include "proto/sharing.h"
