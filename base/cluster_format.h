@@ -23,4 +23,12 @@
 #define EARLIER_EDITS_SINCE 24u
 #define DELETED_MENTIONS_SINCE 24u
 
+/* An identity that names no keyspace opens only the default one. Older nodes admit it everywhere,
+ * and reject one for all keyspaces, so identities are replaced between upgrade and finalization. */
+#define DEFAULT_SCOPE_SINCE 24u
+/* The ring document says when a keyspace that may have had a predecessor was created. */
+#define KEYSPACE_CREATED_SINCE 24u
+/* Each node seals its gossip with a key of its own. */
+#define GOSSIP_KEYS_SINCE 24u
+
 #endif

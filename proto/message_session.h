@@ -109,6 +109,8 @@ struct message_welcome {
     uint32_t keyspace_number; /* by which its partitions are placed (keyspace.h) */
     uint64_t progress;        /* to nodes: as in HELLO */
     uint32_t protocol_max;    /* the newest that it knows; 0: `protocol` */
+    struct slice revoked_nodes; /* to clients: trust/revoked.h */
+    struct slice gossip_keys;   /* to members of the ring: node/shell/ring/gossip_keys.h */
 };
 #define WELCOME_FIELDS(F)                                                                          \
     F(U32, protocol)                                                                               \
@@ -129,7 +131,9 @@ struct message_welcome {
     F(BYTES, document)                                                                             \
     F(U32, keyspace_number)                                                                        \
     F(U64, progress)                                                                               \
-    F(U32, protocol_max)
+    F(U32, protocol_max)                                                                           \
+    F(BYTES, revoked_nodes)                                                                        \
+    F(BYTES, gossip_keys)
 
 struct message_status {
     enum columba_error error;
@@ -153,8 +157,10 @@ struct message_ping {
     bool answer;
     struct id directory_id; /* from node to node, as an answer to nothing: both as in HELLO */
     uint64_t progress;
+    struct slice gossip_keys; /* the same, as in WELCOME */
 };
-#define PING_FIELDS(F) F(U64, token) F(BOOL, answer) F(ID, directory_id) F(U64, progress)
+#define PING_FIELDS(F)                                                                             \
+    F(U64, token) F(BOOL, answer) F(ID, directory_id) F(U64, progress) F(BYTES, gossip_keys)
 
 /* Of one attempt: enough for a few dozen reads, and about 30 KiB of frames. */
 #define TRACE_STEPS_MAX 512U

@@ -41,7 +41,17 @@ static void factors_encode(const struct topology_factor_spec *factors, uint32_t 
     }
 }
 
-static void others_encode(const struct topology_spec *spec, struct writer *writer)
+static uint8_t format_of(const struct topology_spec *spec)
+{
+    for (uint32_t i = 0; i < spec->other_count; i++) {
+        if (spec->others[i].created_ms != 0) {
+            return DOCUMENT_FORMAT;
+        }
+    }
+    return DOCUMENT_FORMAT_MIN;
+}
+
+static void others_encode(const struct topology_spec *spec, uint8_t format, struct writer *writer)
 {
     writer_u16(writer, spec->keyspace_last);
     writer_u16(writer, (uint16_t)spec->other_count);
@@ -53,13 +63,17 @@ static void others_encode(const struct topology_spec *spec, struct writer *write
         writer_u8(writer, (uint8_t)keyspace->write_consistency);
         writer_varint(writer, keyspace->retention_s);
         factors_encode(keyspace->factors, keyspace->factor_count, writer);
+        if (format > DOCUMENT_FORMAT_MIN) {
+            writer_varint(writer, keyspace->created_ms);
+        }
     }
 }
 
 bool document_encode(const struct topology_spec *spec, struct writer *writer)
 {
     const struct topology_keyspace_spec *keyspace = &spec->keyspace;
-    writer_u8(writer, DOCUMENT_FORMAT);
+    const uint8_t format = format_of(spec);
+    writer_u8(writer, format);
     writer_u64(writer, spec->version);
     writer_sized(writer, spec->cluster_name);
     writer_sized(writer, keyspace->name);
@@ -73,7 +87,7 @@ bool document_encode(const struct topology_spec *spec, struct writer *writer)
         node_encode(&spec->nodes[i], writer);
     }
     writer_varint(writer, keyspace->retention_s);
-    others_encode(spec, writer);
+    others_encode(spec, format, writer);
     return !writer->failed;
 }
 
@@ -186,7 +200,8 @@ static enum consistency level_decode(struct reader *reader)
     return level;
 }
 
-static bool others_decode(struct reader *reader, struct arena *arena, struct topology_spec *spec)
+static bool others_decode(struct reader *reader, uint8_t format, struct arena *arena,
+                          struct topology_spec *spec)
 {
     spec->keyspace_last = reader_u16(reader);
     uint16_t count = reader_u16(reader);
@@ -204,6 +219,7 @@ static bool others_decode(struct reader *reader, struct arena *arena, struct top
         if (!factors_decode(reader, arena, &others[i].factors, &others[i].factor_count)) {
             return false;
         }
+        others[i].created_ms = format > DOCUMENT_FORMAT_MIN ? reader_varint(reader) : 0;
     }
     spec->others = others;
     spec->other_count = count;
@@ -216,7 +232,8 @@ enum columba_error document_decode(struct slice bytes, struct arena *arena,
     struct reader reader = reader_of(bytes);
     struct topology_spec spec = {.version = 0};
     uint8_t format = reader_u8(&reader);
-    if (!reader.failed && format != 0 && format != DOCUMENT_FORMAT) {
+    if (!reader.failed && format != 0 &&
+        (format < DOCUMENT_FORMAT_MIN || format > DOCUMENT_FORMAT)) {
         return format > DOCUMENT_FORMAT ? ERR_NEWER_FORMAT : ERR_OLDER_FORMAT;
     }
     spec.version = reader_u64(&reader);
@@ -229,7 +246,7 @@ enum columba_error document_decode(struct slice bytes, struct arena *arena,
         return ERR_NO_MEMORY;
     }
     spec.keyspace.retention_s = retention_decode(&reader);
-    if (!others_decode(&reader, arena, &spec)) {
+    if (!others_decode(&reader, format, arena, &spec)) {
         return ERR_NO_MEMORY;
     }
     if (format == 0 || !reader_is_done(&reader)) {

@@ -3,7 +3,7 @@
  * register by which nodes agree on it (docs/internals/design/topology.md), and lies in each node's
  * data directory.
  *
- *   [format u8 = 5][version u64][cluster sized]
+ *   [format u8][version u64][cluster sized]
  *   [keyspace sized][read u8][write u8][is changing u8][since varint]
  *   [factors u8]([data centre sized][factor u8][other factor u8])*
  *   [nodes u16]([host 16][name sized][state u8][since varint]
@@ -13,7 +13,10 @@
  *   of the default keyspace: [retention varint]
  *   of the others: [greatest number ever u16][keyspaces u16]
  *                  ([name sized][number u16][read u8][write u8][retention varint]
- *                   [factors u8; 0: those of the default one]([data centre sized] as above)*)*
+ *                   [factors u8; 0: those of the default one]([data centre sized] as above)*
+ *                   in format 6: [created varint])*
+ *
+ * A document in which no keyspace has a time of creation is written in format 5.
  */
 #ifndef COLUMBA_RING_DOCUMENT_H
 #define COLUMBA_RING_DOCUMENT_H
@@ -22,7 +25,8 @@
 #include "base/cursor.h"
 #include "ring/topology.h"
 
-#define DOCUMENT_FORMAT 5u
+#define DOCUMENT_FORMAT 6u
+#define DOCUMENT_FORMAT_MIN 5u
 /* The register's id: no name has this hash. */
 #define DOCUMENT_REGISTER                                                                          \
     {                                                                                              \

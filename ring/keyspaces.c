@@ -35,6 +35,8 @@ static enum columba_error create(const struct ring_change *change, struct arena 
     if (spec->other_count > 0) {
         memcpy(others, spec->others, spec->other_count * sizeof(*others));
     }
+    /* The names of dropped keyspaces are not kept, so after any drop this may be one of them. */
+    const bool has_dropped = spec->keyspace_last > spec->other_count;
     others[spec->other_count++] = (struct topology_keyspace){
         .name = change->name,
         .number = number,
@@ -42,7 +44,8 @@ static enum columba_error create(const struct ring_change *change, struct arena 
         .write_consistency = change->write != 0 ? change->write : spec->keyspace.write_consistency,
         .retention_s = change->retention_s,
         .factors = change->factors,
-        .factor_count = change->factor_count};
+        .factor_count = change->factor_count,
+        .created_ms = has_dropped ? change->created_ms : 0};
     spec->others = others;
     spec->keyspace_last = number;
     return COLUMBA_OK; /* a name that is taken is refused with the whole: topology_check.h */

@@ -72,6 +72,7 @@ struct ring_change {
     enum consistency write;
     bool sets_retention; /* KEYSPACE_…: of what is sent there … */
     uint32_t retention_s;
+    uint64_t created_ms; /* KEYSPACE_CREATE: the Unix time now; 0: it cannot be stored yet */
 };
 
 /* The next version. What it consists of lies in the arena and in `now`. ERR_INVALID, or

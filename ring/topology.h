@@ -92,6 +92,7 @@ struct topology_keyspace {
     uint32_t retention_s;                       /* of what is sent there; 0: for ever */
     const struct topology_factor_spec *factors; /* its own; in a topology, for each data centre */
     uint32_t factor_count;                      /* 0: it has the cluster's */
+    uint64_t created_ms; /* Unix time; 0: no keyspace was dropped before, or it is not known */
 };
 
 /* The default one, whose factors are the cluster's. `since` and `is_changing` are of anybody's. */

@@ -203,6 +203,11 @@ static bool is_for_one_user(const struct certificate *certificate)
            !id_is_zero(&user);
 }
 
+static bool scope_is_named(uint64_t scope)
+{
+    return scope != 0 && scope != CERTIFICATE_SCOPE_ALL;
+}
+
 static enum certificate_flaw issued_check(const struct chain *chain,
                                           const struct credentials_judge *judge,
                                           struct certificate *out)
@@ -219,10 +224,13 @@ static enum certificate_flaw issued_check(const struct chain *chain,
     if (flaw != CERTIFICATE_FLAWLESS) {
         return flaw;
     }
-    out->scope = out->scope == 0 ? issuer.scope : out->scope;
-    if (issuer.scope != 0 && out->scope != issuer.scope) {
-        return CERTIFICATE_EXCEEDED;
+    if (scope_is_named(issuer.scope)) {
+        if (out->scope != 0 && out->scope != issuer.scope) {
+            return CERTIFICATE_EXCEEDED;
+        }
+        out->scope = issuer.scope;
     }
+    out->issuer_scope = issuer.scope;
     out->is_issued = true;
     out->issuer = issuer.subject;
     out->issuer_issued_ms = issuer.issued_ms;
@@ -309,7 +317,29 @@ uint64_t certificate_scope(struct slice keyspace)
     crypto_generichash(hash, sizeof hash, keyspace.data, keyspace.size, (const uint8_t *)context,
                        sizeof context - 1);
     const uint64_t scope = bytes_get_u64_be(hash) >> (64 - 8 * SCOPE_BYTES);
-    return scope == 0 ? 1 : scope;
+    return scope_is_named(scope) ? scope : 1;
+}
+
+static bool scope_opens(uint64_t scope, struct slice keyspace, bool is_default)
+{
+    return scope_is_named(scope) ? scope == certificate_scope(keyspace)
+                                 : scope == CERTIFICATE_SCOPE_ALL || is_default;
+}
+
+bool certificate_opens(const struct certificate *certificate, struct slice keyspace,
+                       bool is_default)
+{
+    return certificate->kind == CERTIFICATE_OPERATOR ||
+           (scope_opens(certificate->scope, keyspace, is_default) &&
+            (!certificate->is_issued ||
+             scope_opens(certificate->issuer_scope, keyspace, is_default)));
+}
+
+bool certificate_predates(const struct certificate *certificate, uint64_t created_ms)
+{
+    return (scope_is_named(certificate->scope) && certificate->issued_ms < created_ms) ||
+           (scope_is_named(certificate->issuer_scope) &&
+            certificate->issuer_issued_ms < created_ms);
 }
 
 struct id certificate_subject(enum certificate_kind kind, struct slice name)

@@ -10,7 +10,8 @@
  *   58  u64  until when it is valid; 0: without end
  *   66  64   Ed25519 signature of CERTIFICATE_CONTEXT, the cluster's public key and the above
  *
- * Form 2 is valid in one keyspace only. Its scope, a 48-bit hash of the keyspace's name, is stored
+ * Form 1 opens the default keyspace, and an operator's opens all. Form 2 has a scope: a 48-bit hash
+ * of its one keyspace's name, or CERTIFICATE_SCOPE_ALL. The scope is stored
  * in bytes that form 1 leaves zero: 6 and 7 (the subject's keyspace number), 50 and 51, 58 and 59.
  *
  * Credentials are what is shown: one certificate, and behind it, where an issuer signed it, the
@@ -29,6 +30,7 @@
 #define CERTIFICATE_BYTES 130u
 #define CERTIFICATE_KEY_AT 18u
 #define CERTIFICATE_CONTEXT "columba certificate 1"
+#define CERTIFICATE_SCOPE_ALL ((UINT64_C(1) << 48) - 1)
 #define CREDENTIALS_MAX_BYTES (3u * CERTIFICATE_BYTES)
 
 /* X(NAME, number, name, what it may) */
@@ -57,11 +59,12 @@ struct certificate {
     uint8_t key[NOISE_KEY_BYTES];
     uint64_t issued_ms;
     uint64_t expires_ms; /* once checked: or its issuer's, if that is earlier */
-    uint64_t scope;      /* certificate_scope; 0: every keyspace. Once checked: or its issuer's */
+    uint64_t scope;      /* 0: the default keyspace. Once checked: or its issuer's one keyspace */
     /* Of whom an issuer has signed for. */
     bool is_issued;
     struct id issuer;
     uint64_t issuer_issued_ms;
+    uint64_t issuer_scope;
     uint8_t authority[SIGNING_PUBLIC_BYTES]; /* the key of the cluster's that it follows from */
 };
 
@@ -97,8 +100,13 @@ const char *certificate_flaw_text(enum certificate_flaw flaw);
 const char *certificate_kind_name(enum certificate_kind kind);
 /* CERTIFICATE_NONE: there is no such kind. */
 enum certificate_kind certificate_kind_find(struct slice name);
-/* What limits a certificate to the keyspace of this name; never 0. */
+/* What limits a certificate to the keyspace of this name; never 0 or CERTIFICATE_SCOPE_ALL. */
 uint64_t certificate_scope(struct slice keyspace);
+/* Whether a checked certificate, and its issuer's, are valid in the keyspace of this name. */
+bool certificate_opens(const struct certificate *certificate, struct slice keyspace,
+                       bool is_default);
+/* Whether it, or its issuer's, was issued for one named keyspace before that time. */
+bool certificate_predates(const struct certificate *certificate, uint64_t created_ms);
 /* The id that stands for a name. */
 struct id certificate_subject(enum certificate_kind kind, struct slice name);
 

@@ -123,11 +123,15 @@ static void key_make(const struct certify_wish *wish, const uint8_t *seed,
     identity->has_key = true;
 }
 
+/* Only nodes know the default keyspace's name, so they decide whether its issuer may sign for one.
+ */
 static bool covers(const struct identity *signer, uint64_t scope)
 {
     struct certificate own;
     return scope == 0 || is_cluster(signer) ||
-           (certificate_view(signer->credentials, &own) && (own.scope == 0 || own.scope == scope));
+           (certificate_view(signer->credentials, &own) &&
+            (own.scope == CERTIFICATE_SCOPE_ALL || own.scope == scope ||
+             (own.scope == 0 && scope != CERTIFICATE_SCOPE_ALL)));
 }
 
 bool certify(const struct identity *signer, const struct certify_wish *wish, const uint8_t *seed,

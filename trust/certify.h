@@ -16,7 +16,7 @@ struct certify_wish {
     uint64_t expires_ms; /* 0: without end */
     /* The public half of a key whose owner keeps the secret; NULL: one is made. Not an issuer's. */
     const uint8_t *key;
-    uint64_t scope; /* certificate_scope; 0: wherever the signer is valid */
+    uint64_t scope; /* as in the certificate; 0: the issuer's one keyspace, or the default one */
 };
 
 /* A new cluster's own identity, which signs all others'. The seed is random, and its secret. */

@@ -31,12 +31,17 @@ void datagrams_rekey(struct datagrams *datagrams, const uint8_t *key, const uint
 
 void datagram_seal(struct datagrams *datagrams, struct slice packet, uint8_t *out)
 {
+    datagram_seal_under(datagrams, datagrams->key, packet, out);
+}
+
+void datagram_seal_under(struct datagrams *datagrams, const uint8_t *key, struct slice packet,
+                         uint8_t *out)
+{
     uint8_t *counter = datagrams->nonce + COUNTER_AT;
     bytes_put_u64_be(counter, bytes_get_u64_be(counter) + 1);
     memcpy(out, datagrams->nonce, DATAGRAM_NONCE_BYTES);
     crypto_aead_xchacha20poly1305_ietf_encrypt(out + DATAGRAM_NONCE_BYTES, NULL, packet.data,
-                                               packet.size, NULL, 0, NULL, datagrams->nonce,
-                                               datagrams->key);
+                                               packet.size, NULL, 0, NULL, datagrams->nonce, key);
 }
 
 /* ---- what has come before ---- */
@@ -96,10 +101,22 @@ static bool is_under(const uint8_t *key, struct slice sealed, uint8_t *out)
                sealed.size - DATAGRAM_NONCE_BYTES, NULL, 0, sealed.data, key) == 0;
 }
 
+bool datagram_names(struct slice sealed, const struct id *host)
+{
+    return sealed.size >= DATAGRAM_OVERHEAD_BYTES &&
+           memcmp(sealed.data, host->bytes, START_AT) == 0;
+}
+
 bool datagram_open(struct datagrams *datagrams, uint64_t now_ms, struct slice sealed, uint8_t *out)
 {
-    if (sealed.size < DATAGRAM_OVERHEAD_BYTES ||
-        (!is_under(datagrams->key, sealed, out) && !is_under(datagrams->other, sealed, out))) {
+    return datagram_open_under(datagrams, datagrams->key, now_ms, sealed, out) ||
+           datagram_open_under(datagrams, datagrams->other, now_ms, sealed, out);
+}
+
+bool datagram_open_under(struct datagrams *datagrams, const uint8_t *key, uint64_t now_ms,
+                         struct slice sealed, uint8_t *out)
+{
+    if (sealed.size < DATAGRAM_OVERHEAD_BYTES || !is_under(key, sealed, out)) {
         return false;
     }
     struct datagram_window *window = window_of(datagrams, sealed.data);

@@ -1,5 +1,5 @@
 /*
- * Packets between nodes, each sealed by itself under a key that all nodes of a cluster have:
+ * Packets between nodes, each sealed by itself under a key that its receivers have:
  *
  *     sender u32 | start u48 | random 6 | counter u64 | XChaCha20-Poly1305 of the packet
  *
@@ -8,7 +8,8 @@
  * a window for each sender knows those that have come, and of an earlier start nothing is taken,
  * unless the later one has been silent for DATAGRAM_FORGET_MS (then a clock was set back).
  *
- * While the key is being changed there are two, and packets under either are taken.
+ * The key is the sender's own, or one that all nodes share. While the shared key is being changed
+ * there are two, and packets under either are taken.
  *
  * Whoever has not heard a sender since its own start cannot tell an old packet from a new one: it
  * takes one that was recorded before, until the next genuine one comes.
@@ -56,5 +57,12 @@ void datagram_seal(struct datagrams *datagrams, struct slice packet, uint8_t *ou
 /* Writes sealed.size - DATAGRAM_OVERHEAD_BYTES bytes. False: it is of nobody who has the key, or
  * has come before. */
 bool datagram_open(struct datagrams *datagrams, uint64_t now_ms, struct slice sealed, uint8_t *out);
+/* The same two under a sender's own key. */
+void datagram_seal_under(struct datagrams *datagrams, const uint8_t *key, struct slice packet,
+                         uint8_t *out);
+bool datagram_open_under(struct datagrams *datagrams, const uint8_t *key, uint64_t now_ms,
+                         struct slice sealed, uint8_t *out);
+/* Whether the packet says that it is from this host. Hosts may share that prefix of their ids. */
+bool datagram_names(struct slice sealed, const struct id *host);
 
 #endif

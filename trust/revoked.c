@@ -1,7 +1,13 @@
 #include "trust/revoked.h"
 
+#include <errno.h>
 #include <sodium.h>
 #include <stdio.h>
+
+#include "base/bytes.h"
+
+/* A node's line is shorter. */
+#define NODE_LINE_BYTES 256u
 
 /* The next word, and what is behind it. */
 static struct slice word_take(struct slice *line)
@@ -125,4 +131,93 @@ bool revoked_includes(const struct revoked *revoked, const struct certificate *c
                                        .subject = certificate->issuer,
                                        .issued_ms = certificate->issuer_issued_ms};
     return has(revoked, certificate) || (certificate->is_issued && has(revoked, &issuer));
+}
+
+/* ---- nodes, for clients ---- */
+
+static uint64_t before_ms_of(const uint8_t *row)
+{
+    return bytes_get_u64_be(row + ID_BYTES);
+}
+
+/* The subject's own row, or else a new one, or else the oldest. */
+static uint8_t *row_for(struct revoked_nodes *nodes, const uint8_t *subject)
+{
+    uint8_t *oldest = nodes->rows[0];
+    for (uint32_t i = 0; i < nodes->count; i++) {
+        if (memcmp(nodes->rows[i], subject, ID_BYTES) == 0) {
+            return nodes->rows[i];
+        }
+        oldest = before_ms_of(nodes->rows[i]) < before_ms_of(oldest) ? nodes->rows[i] : oldest;
+    }
+    return nodes->count == REVOKED_NODES_MAX
+               ? oldest
+               : memset(nodes->rows[nodes->count++], 0, REVOKED_NODE_BYTES);
+}
+
+static void node_add(struct revoked_nodes *nodes, const uint8_t *subject, uint64_t before_ms)
+{
+    uint8_t *row = row_for(nodes, subject);
+    if (before_ms > before_ms_of(row)) {
+        memcpy(row, subject, ID_BYTES);
+        bytes_put_u64_be(row + ID_BYTES, before_ms);
+    }
+}
+
+/* `keys revoke` writes no key for a node. A line with one spares the node's other keys. */
+static void revocation_add(struct revoked_nodes *nodes, const struct revocation *row)
+{
+    if (row->kind == CERTIFICATE_NODE && !row->has_key) {
+        node_add(nodes, row->subject.bytes, row->before_ms);
+    }
+}
+
+void revoked_nodes_of(const struct revoked *revoked, struct revoked_nodes *out_nodes)
+{
+    out_nodes->count = 0;
+    for (uint32_t i = 0; i < revoked->count; i++) {
+        revocation_add(out_nodes, &revoked->rows[i]);
+    }
+}
+
+void revoked_nodes_merge(struct revoked_nodes *nodes, struct slice bytes)
+{
+    const size_t count = bytes.size / REVOKED_NODE_BYTES;
+    for (size_t i = 0; i < count && i < REVOKED_NODES_MAX; i++) {
+        const uint8_t *row = bytes.data + i * REVOKED_NODE_BYTES;
+        node_add(nodes, row, before_ms_of(row));
+    }
+}
+
+enum columba_error revoked_nodes_load(struct revoked_nodes *nodes, const char *path)
+{
+    char text[NODE_LINE_BYTES];
+    FILE *file = fopen(path, "re");
+    if (file == NULL) {
+        return errno == ENOENT ? COLUMBA_OK : ERR_IO;
+    }
+    /* The rest of a long line is part of a user's name, which could look like a node's line. */
+    for (bool begins_line = true; fgets(text, sizeof text, file) != NULL;) {
+        struct revocation row;
+        if (begins_line && strncmp(text, "node ", strlen("node ")) == 0 &&
+            line_read(slice_of(text, strcspn(text, "\n")), &row)) {
+            revocation_add(nodes, &row);
+        }
+        begins_line = strchr(text, '\n') != NULL;
+    }
+    const int failure = ferror(file) ? errno : 0;
+    (void)fclose(file);
+    errno = failure;
+    return failure == 0 ? COLUMBA_OK : ERR_IO;
+}
+
+bool revoked_nodes_include(const struct revoked_nodes *nodes, const struct certificate *certificate)
+{
+    for (uint32_t i = 0; i < nodes->count && certificate->kind == CERTIFICATE_NODE; i++) {
+        if (memcmp(nodes->rows[i], certificate->subject.bytes, ID_BYTES) == 0 &&
+            certificate->issued_ms < before_ms_of(nodes->rows[i])) {
+            return true;
+        }
+    }
+    return false;
 }

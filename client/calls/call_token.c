@@ -78,19 +78,25 @@ static void token_make(struct columba_future *future, const struct columba_token
     char text[ENROLMENT_TEXT_BYTES], key[COLUMBA_IDENTITY_PUBLIC_BYTES];
     uint64_t now_ms = library_wall_ms();
     uint64_t minutes = wish->minutes == 0 ? MINUTES_DEFAULT : wish->minutes;
+    const struct slice keyspace = client_keyspace_asked(future->client->core);
+    const uint64_t scope = keyspace.size == 0 ? 0 : certificate_scope(keyspace);
     const struct certify_wish for_token = {.kind = CERTIFICATE_TOKEN,
                                            .name = slice_of_text(wish->user),
                                            .issued_ms = now_ms,
-                                           .expires_ms = now_ms + minutes * MINUTE_MS};
+                                           .expires_ms = now_ms + minutes * MINUTE_MS,
+                                           .scope = scope};
     const struct certify_wish for_user = {.kind = CERTIFICATE_USER,
                                           .name = for_token.name,
                                           .issued_ms = now_ms,
                                           .expires_ms =
-                                              wish->days == 0 ? 0 : now_ms + wish->days * DAY_MS};
+                                              wish->days == 0 ? 0 : now_ms + wish->days * DAY_MS,
+                                          .scope = scope};
     if (!somebody_make(issuer, &for_token, &token) ||
         !somebody_make(issuer, &for_user, &identity)) {
         future_refuse(future, ERR_INVALID,
-                      "not an issuer identity: create one with `columbactl keys issuer`");
+                      issuer->has_signing
+                          ? "the issuer is limited to another keyspace"
+                          : "not an issuer identity: create one with `columbactl keys issuer`");
         return;
     }
     enrolment_format(&token, text);

@@ -9,6 +9,7 @@
 #include "client/runtime/library.h"
 #include "client/runtime/login.h"
 #include "client/runtime/resolver.h"
+#include "client/runtime/revocations.h"
 #include "client/runtime/tracing.h"
 
 /* --- create and destroy ---------------------------------------------------------------------- */
@@ -70,6 +71,11 @@ static enum columba_error identity_take(struct columba_client *client,
     struct identity found;
     const char *path = process_variable("COLUMBA_IDENTITY");
     enum columba_error error = COLUMBA_OK;
+    if (options->revoked != NULL &&
+        !revocations_add(&client->revoked, revoked_nodes_bytes(options->revoked))) {
+        snprintf(out_problem, IDENTITY_PROBLEM_BYTES, "%s", error_text(ERR_NO_MEMORY));
+        return ERR_NO_MEMORY;
+    }
     if (options->identity != NULL) {
         found = *options->identity;
     } else if (path == NULL || *path == '\0') {
@@ -77,9 +83,11 @@ static enum columba_error identity_take(struct columba_client *client,
     } else {
         char said[IDENTITY_PROBLEM_BYTES] = "";
         error = identity_load(path, &found, said);
+        error = error != COLUMBA_OK ? error : revocations_load(&client->revoked, path, said);
         snprintf(out_problem, IDENTITY_PROBLEM_BYTES, "COLUMBA_IDENTITY: %.480s", said);
     }
     if (error != COLUMBA_OK) {
+        identity_wipe(&found);
         return error;
     }
     if (!found.has_key) { /* nobody in particular has a key, too */
@@ -305,6 +313,7 @@ void library_release(struct columba_client *client)
     resolver_clear(&client->resolver);
     sodium_free(client->key);
     sodium_free(client->identity);
+    free(client->revoked);
     arena_clear(&client->decoding);
     name_cache_destroy(client);
     free(client->node_events);

@@ -75,9 +75,10 @@ struct columba_options {
     struct login_options *login; /* NULL: none of them is set */
     char cluster_name[COLUMBA_NAME_MAX_BYTES + 1];
     char keyspace[COLUMBA_KEYSPACE_MAX_BYTES + 1];
-    struct seal_key *key;      /* locked memory; NULL: none */
-    struct identity *identity; /* the same */
-    columba_log_callback log;  /* NULL: nobody listens */
+    struct seal_key *key;          /* locked memory; NULL: none */
+    struct identity *identity;     /* the same */
+    struct revoked_nodes *revoked; /* revocations.h */
+    columba_log_callback log;      /* NULL: nobody listens */
     void *log_user;
     char error[COLUMBA_ERROR_TEXT_BYTES];
 };
@@ -241,11 +242,12 @@ struct columba_client {
     void *trace_user;
     struct list traces; /* of requests in flight: tracing.c */
     struct seal_key *key;
-    struct identity *identity;  /* NULL: connections are plain */
-    struct memo memo;           /* has rows from the first handshake on */
-    struct client_login *login; /* NULL: no gateway */
-    uint64_t file_quota_bytes;  /* as the gateway says; 0: none */
-    uint32_t file_unsent_s;     /* the same */
+    struct identity *identity;     /* NULL: connections are plain */
+    struct revoked_nodes *revoked; /* revocations.h */
+    struct memo memo;              /* has rows from the first handshake on */
+    struct client_login *login;    /* NULL: no gateway */
+    uint64_t file_quota_bytes;     /* as the gateway says; 0: none */
+    uint32_t file_unsent_s;        /* the same */
     bool is_single_address;
     bool is_suspended;
     uint64_t connections_made;

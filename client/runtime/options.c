@@ -6,6 +6,7 @@
 #include "base/assert.h"
 #include "client/runtime/library.h"
 #include "client/runtime/login.h"
+#include "client/runtime/revocations.h"
 #include "ring/consistency.h"
 
 static enum columba_error_code option_wrong(struct columba_options *options,
@@ -43,6 +44,7 @@ void columba_options_destroy(struct columba_options *options)
     }
     sodium_free(options->key); /* wipes */
     sodium_free(options->identity);
+    free(options->revoked);
     login_options_destroy(options->login);
     free(options->contact_text);
     free(options);
@@ -317,8 +319,12 @@ enum columba_error_code columba_options_set_identity_file(struct columba_options
         return option_wrong(options, ERR_INTERNAL, "cannot initialise libsodium");
     }
     enum columba_error error = identity_load(path, &identity, problem);
-    return error != COLUMBA_OK ? option_wrong(options, error, problem)
-                               : identity_set(options, &identity);
+    error = error != COLUMBA_OK ? error : revocations_load(&options->revoked, path, problem);
+    if (error != COLUMBA_OK) {
+        identity_wipe(&identity);
+        return option_wrong(options, error, problem);
+    }
+    return identity_set(options, &identity);
 }
 
 enum columba_error_code columba_options_set_log(struct columba_options *options,

@@ -8,6 +8,7 @@
 #include "base/assert.h"
 #include "client/runtime/login.h"
 #include "client/runtime/resolver.h"
+#include "client/runtime/revocations.h"
 #include "client/runtime/tracing.h"
 #include "client/runtime/websocket.h"
 #include "proto/request.h"
@@ -366,6 +367,28 @@ static bool frame_refuse(struct columba_client *client, struct socket *socket,
     return false;
 }
 
+static bool is_revoked(const struct columba_client *client, const struct socket *socket)
+{
+    return socket != NULL && socket->channel != NULL &&
+           revocations_include(client->revoked, &socket->channel->other);
+}
+
+/* Ends every connection to a node that this WELCOME names as revoked. False: the socket is gone. */
+static bool revocations_take(struct columba_client *client, struct socket *socket,
+                             struct slice revoked_nodes)
+{
+    const uint32_t number = socket->number;
+    if (!revocations_add(&client->revoked, revoked_nodes)) {
+        return frame_refuse(client, socket, ERR_NO_MEMORY);
+    }
+    for (uint32_t i = 0; i < client->socket_count; i++) {
+        if (is_revoked(client, client->sockets[i])) {
+            socket_fail(client, client->sockets[i], ERR_NO_NODE, REVOCATIONS_REFUSAL);
+        }
+    }
+    return client->sockets[number] == socket;
+}
+
 /* False: the socket is gone. */
 static bool frame_received(struct columba_client *client, struct socket *socket,
                            const struct frame *frame, const uint8_t *bytes)
@@ -384,6 +407,10 @@ static bool frame_received(struct columba_client *client, struct socket *socket,
     if (message.type == MESSAGE_TRACE) {
         tracing_received(client, frame->request_id, &message.trace);
         return true;
+    }
+    if (message.type == MESSAGE_WELCOME && message.welcome.revoked_nodes.size > 0 &&
+        !revocations_take(client, socket, message.welcome.revoked_nodes)) {
+        return false;
     }
     const bool was_offline = client->is_single_address && !client_is_connected(client->core);
     client_received(client->core, number, frame->request_id, frame->clock, &message);
@@ -425,6 +452,10 @@ static bool records_take(struct columba_client *client, struct socket *socket)
     enum columba_error error = socket_channel_open(socket, &problem);
     if (error != COLUMBA_OK) {
         socket_fail(client, socket, error, problem);
+        return false;
+    }
+    if (!was_open && is_revoked(client, socket)) {
+        socket_fail(client, socket, ERR_NO_NODE, REVOCATIONS_REFUSAL);
         return false;
     }
     if (socket->channel->is_open && !was_open) {

@@ -8,12 +8,17 @@ has_gateway() { [[ -s $dir/gateway.url ]]; }
 
 gateway_is_running() { process_find "$dir/gateway.pid"; }
 
+# The gateway serves the keyspace in COLUMBA_KEYSPACE, and its identities are valid only there.
 gateway_keys_make() {
-    [[ -e $dir/keys/gateway.service ]] ||
-        env -u COLUMBA_KEYSPACE "$bin/columbactl" keys service gateway --in "$dir/keys" >/dev/null
+    local kind noted=$dir/keys/gateway.keyspace
+    [[ $(cat "$noted" 2>/dev/null) == "${COLUMBA_KEYSPACE:-}" ]] || rm -f "$dir"/keys/gateway.{service,issuer} "$noted"
+    for kind in service issuer; do
+        [[ -e $dir/keys/gateway.$kind ]] ||
+            env -u COLUMBA_KEYSPACE "$bin/columbactl" keys $kind gateway \
+                ${COLUMBA_KEYSPACE:+--keyspace "$COLUMBA_KEYSPACE"} --in "$dir/keys" >/dev/null
+    done
+    [[ -z ${COLUMBA_KEYSPACE:-} ]] || echo "$COLUMBA_KEYSPACE" >"$noted"
     ln -sf keys/gateway.service "$dir/gateway.identity"
-    [[ -e $dir/keys/gateway.issuer ]] ||
-        env -u COLUMBA_KEYSPACE "$bin/columbactl" keys issuer gateway --in "$dir/keys" >/dev/null
     ln -sf keys/gateway.issuer "$dir/gateway.issuer"
     [[ -s $dir/gateway.secret ]] || (umask 077 && head -c 32 /dev/urandom | base64 >"$dir/gateway.secret")
 }

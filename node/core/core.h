@@ -119,6 +119,7 @@ struct core_config {
     uint32_t repair_pause_ms;  /* from a start or a doubt to its comparison */
     uint32_t compare_rows_max; /* looked at for one answer */
     struct quota_limits quotas;
+    uint32_t quotas_sparing_backends; /* bits of enum quota_of: only users' own requests count */
     /* Whom users have blocked is not looked up: for simulated worlds in which nobody has. */
     bool ignores_contacts;
     /* EVENT_CLOCK comes when this node's clock was first found to be right or wrong, and until then

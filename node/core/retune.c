@@ -52,6 +52,7 @@ bool core_retune(struct core *core, const struct core_config *config)
         return false;
     }
     running->quotas = config->quotas;
+    running->quotas_sparing_backends = config->quotas_sparing_backends;
     running->write_timeout_ms = config->write_timeout_ms;
     running->read_timeout_ms = config->read_timeout_ms;
     running->speculative_read_ms = config->speculative_read_ms;

@@ -74,7 +74,7 @@
     X(writes_to_sockets, "system calls that wrote to a connection")                                \
     X(writes_by_io_threads, "system calls of I/O threads that wrote to a connection")              \
     X(gossip_received, "gossip packets received")                                                  \
-    X(gossip_refused, "gossip packets rejected: from another cluster, or replayed")                \
+    X(gossip_refused, "gossip packets rejected: under an unknown key, or replayed")                \
     X(gossip_sent, "gossip packets sent")                                                          \
     X(gossip_unsent, "gossip packets that could not be sent")                                      \
     X(accept_errors, "connections that could not be accepted")

@@ -376,7 +376,8 @@ static int node_restore(const struct config *config, const struct arguments *arg
     enum columba_error error = restore_run(&options, text);
     if (error != COLUMBA_OK) {
         log_error(&log, "restore_failed", "%s", text);
-    } else if (arguments->until != NULL && config->backup_journal_ms == 0) {
+    } else if (arguments->until != NULL && config->backup_journal_ms == 0 &&
+               !config->is_auto[CONFIG_backup_journal_ms]) {
         log_warning(&log, "backup_gap",
                     "backup_journal is 0, so the restored cluster cannot be restored to a point in "
                     "time again: set it before you start this node");
@@ -449,12 +450,8 @@ static bool may_listen(const char *path, const struct config *config)
     return false;
 }
 
-/* The configuration where no file is given: the two options that have no default, and the settings
- * that are off by default only so that existing files keep their meaning. The container's entry
- * point has the same. */
-static const char example[] = "node_name: node1\ndata_directory: /var/lib/columba\n"
-                              "limits: {identity_writes_per_s: 200, identity_bytes_per_h: 2GiB}\n"
-                              "push_silences: device\n";
+/* The configuration where no file is given: the two options that have no default. */
+static const char example[] = "node_name: node1\ndata_directory: /var/lib/columba\n";
 
 static int config_serve(const struct arguments *arguments)
 {

@@ -195,6 +195,9 @@ static struct core_config config_for_core(struct node *node)
                                [QUOTA_INVITED] = {config->user_invitations_per_h, 0},
                                [QUOTA_CLAIMED] = {config->user_claims_per_h, 0},
                                [QUOTA_REPORTED] = {config->user_reports_per_h, 0}}};
+    made.quotas_sparing_backends =
+        (config->is_auto[CONFIG_user_conversations_per_h] ? 1U << QUOTA_CREATED : 0) |
+        (config->is_auto[CONFIG_user_invitations_per_h] ? 1U << QUOTA_INVITED : 0);
     made.hint_window_ms = config->hint_window_ms;
     made.hint_bytes_max = config->hint_bytes_max;
     made.hints_bytes_max = config->hints_bytes_max;
@@ -208,7 +211,7 @@ static struct core_config config_for_core(struct node *node)
     }
     made.sessions_max = (uint32_t)config->sessions_max;
     made.compares_clocks = node->cluster.topology->node_count > 1;
-    made.checks = checker_kinds(config);
+    made.checks = *config->send_check_url == '\0' ? 0 : UINT8_MAX; /* every kind */
     made.wakes_devices = *config->push_command != '\0' || *config->push_url != '\0';
     made.pushes_each_device = config->push_silences != 0;
     made.notes_acts = config->audit_members != 0;
@@ -450,9 +453,11 @@ static void links_review(struct node *node)
 /* Whoever counts no more while connected goes at once. */
 static void passports_look(struct node *node)
 {
+    gossip_keys_poll(node);
     if (passport_look(node)) {
         audit_local(node, "reload", "keys");
         links_review(node);
+        gossip_keys_rotate(node);
     }
     gossiper_rekey(node);
 }
@@ -478,6 +483,7 @@ static void sweep_fired(uv_timer_t *timer)
     ring_look(node);
     erase_poll(node);
     reclaim_poll(node);
+    kept_logs_poll(node);
     jobs_look(node);
     rebuild_end(node);
     upgrade_look(node);
@@ -736,7 +742,10 @@ static enum columba_error network_open(struct node *node, char *out_text)
     turn_begin(node);
     turn_event(node, &(struct event){.type = EVENT_STARTED});
     disk_watch(node);
-    enum columba_error error = peers_open(node);
+    enum columba_error error = gossip_keys_open(node);
+    if (error == COLUMBA_OK) {
+        error = peers_open(node);
+    }
     if (error == COLUMBA_OK) {
         carryover_attach_outgoing(node);
         peers_start(node);
@@ -824,6 +833,7 @@ enum columba_error node_create(const struct node_options *options, struct node *
     node->review = links_review;
     node->welcomed = ring_welcomed;
     node->progress.send = peer_send;
+    node->gossip_keys.send = peer_send;
     node->engine = options->engine;
     node->runner = options->runner;
     node->request_patience_ms =
@@ -935,6 +945,7 @@ void node_destroy(struct node *node)
     readers_stop(&node->background_readers);
     peers_clear(node);
     gossiper_clear(node);
+    gossip_keys_clear(node);
     ring_watch_clear(node);
     ring_proposal_clear(node);
     turn_clear(node);

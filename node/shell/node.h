@@ -38,6 +38,7 @@
 #include "node/shell/storage/directory.h"
 #include "node/shell/storage/disk.h"
 #include "node/shell/drain.h"
+#include "node/shell/ring/gossip_keys.h"
 #include "node/shell/net/gossiper.h"
 #include "node/shell/net/greeting.h"
 #include "node/shell/net/handshake.h"
@@ -46,6 +47,7 @@
 #include "node/shell/latencies.h"
 #include "node/shell/observer.h"
 #include "node/shell/net/listener.h"
+#include "node/shell/maintenance/kept_logs.h"
 #include "node/shell/os/log_limit.h"
 #include "node/shell/maintenance/mending.h"
 #include "node/shell/net/passport.h"
@@ -135,6 +137,7 @@ struct node {
     struct address_book addresses;
     struct dns *dns; /* NULL until a host name is looked up */
     struct gossiper gossiper;
+    struct gossip_keys gossip_keys;
     struct clock_watch clock_watch;
     struct drain drain;
     struct disk disk;
@@ -160,6 +163,7 @@ struct node {
 
     struct log_limit strangers[STRANGER_KINDS];
     struct log_limit wiped_told;
+    struct kept_logs kept_logs;
     struct log_limit upgrade_failures;
     struct ready_watch ready;
 

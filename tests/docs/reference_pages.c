@@ -120,6 +120,7 @@ static void option_print(const struct option *option, FILE *out)
         fprintf(out, "Default: `%s`. ", option->initial);
     }
     range_print(option, out);
+    fputs(option_may_be_unlimited(option) ? ", or `" CONFIG_UNLIMITED "`" : "", out);
     fputs(config_is_reloadable((enum config_option)(option - options)) ? ". Reloadable.\n" : ".\n",
           out);
 }

@@ -143,10 +143,14 @@ class User:
 
 class Case(unittest.TestCase):
     def gateway(self, *options, stderr=None):
+        identity, issuer = CLUSTER / "gateway.identity", str(CLUSTER / "gateway.issuer")
+        if "--keyspace" in options:  # the cluster's own gateway has only the default one
+            identity, wide = CLUSTER / "keys/wide.service", CLUSTER / "keys/wide.issuer"
+            options = [wide if str(option) == issuer else option for option in options]
         process = subprocess.Popen(
             ["columba-gateway", "serve", "--listen", "127.0.0.1:0", *options],
             text=True,
-            env=os.environ | {"COLUMBA_IDENTITY": str(CLUSTER / "gateway.identity")},
+            env=os.environ | {"COLUMBA_IDENTITY": str(identity)},
             stdout=subprocess.PIPE,
             stderr=stderr,
         )

@@ -237,7 +237,7 @@ on what each option may be.
   backup_s3_endpoint: ""  # 0 to 300 bytes
   backup_s3_region: "us-east-1"  # 1 to 64 bytes
   backup_s3_credentials: ""  # 0 to 1024 bytes
-  backup_journal: 0ms  # 0ms to 30d
+  backup_journal: auto # 0ms  # 0ms to 30d
   datacenter: ""  # 0 to 64 bytes
   rack: ""  # 0 to 64 bytes
   num_tokens: 16  # 1 to 256
@@ -291,25 +291,22 @@ on what each option may be.
   send_check_timeout: 1s  # 1ms to 2s
   send_check_outage: reject  # reject, allow
   send_check_calls: 128  # 1 to 4096
-  send_check_reactions: false  # false, true
-  send_check_columns: false  # false, true
-  send_check_conversations: false  # false, true
-  send_check_profiles: false  # false, true
   limits:
     connections_max: 12000  # 8 to 1000000
     user_connections: 256  # 1 to 1000000
     connection_requests: 512  # 1 to 65536
-    connection_requests_per_s: 0  # 0 to 1000000000
-    user_sends_per_s: 0  # 0 to 1000000000
-    user_bytes_per_s: 0B  # 0B to 1TiB
-    conversation_sends_per_s: 0  # 0 to 1000000
-    member_sends_per_min: 0  # 0 to 1000000
-    user_conversations_per_h: 0  # 0 to 1000000
-    user_invitations_per_h: 0  # 0 to 1000000
-    user_reports_per_h: 30  # 0 to 1000000
-    user_claims_per_h: 0  # 0 to 1000000
-    identity_writes_per_s: 200  # 0 to 1000000
-    identity_bytes_per_h: 2GiB  # 0B to 64GiB
+    connection_requests_per_s: unlimited  # 1 to 1000000000, or unlimited
+    user_sends_per_s: unlimited  # 1 to 1000000000, or unlimited
+    user_bytes_per_s: unlimited  # 1B to 1TiB
+    conversation_sends_per_s: unlimited  # 1 to 1000000, or unlimited
+    member_sends_per_min: unlimited  # 1 to 1000000, or unlimited
+    user_conversations_per_h: auto # 1000  # 1 to 1000000, or unlimited
+    user_invitations_per_h: auto # 20000  # 1 to 1000000, or unlimited
+    user_reports_per_h: 30  # 1 to 1000000, or unlimited
+    user_claims_per_h: 20000  # 1 to 1000000, or unlimited
+    identity_writes_per_s: 200  # 1 to 1000000, or unlimited
+    identity_bytes_per_h: 2GiB  # 1B to 64GiB
+    identity_bytes_per_month: 20GiB  # 1B to 64TiB
     peer_requests: 16384  # 1 to 1000000
     requests: 98304  # 1 to 1000000
     request_bytes: auto # 128MiB  # 2MiB to 64GiB

@@ -380,9 +380,9 @@ const struct tool_command ctl_command_table[] = {
                  "rotate data [--in DIR]",
         .text = "Works on key files in a local folder; no node is contacted. 'init' creates the "
                 "cluster key. A kind and a name create an identity signed by it. A 'monitor' "
-                "can only look, and 'backup' can also make backups. --keyspace limits a service, "
-                "user or issuer to one keyspace. 'revoke' adds an identity to the revocation list. "
-                "'rotate' "
+                "can only look, and 'backup' can also make backups. A service, user or issuer is "
+                "valid in the default keyspace, or in the one that --keyspace names. 'revoke' adds "
+                "an identity to the revocation list. 'rotate' "
                 "replaces an identity's key or, without a name, the cluster key.\n"
                 "'data' creates a key for encryption at rest (data_key_file); 'rotate data' adds a "
                 "new one.",

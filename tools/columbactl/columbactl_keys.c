@@ -37,6 +37,7 @@ struct keys {
     char *days;
     char *key;
     char *overlap;
+    int all_keyspaces;
 };
 
 static enum tool_exit path_print(struct tool *tool, const char *path)
@@ -129,8 +130,8 @@ static bool takes_scope(enum certificate_kind kind)
     return kind == CERTIFICATE_SERVICE || kind == CERTIFICATE_USER || kind == CERTIFICATE_ISSUER;
 }
 
-/* The keyspace to limit the identity to; NULL: none. A rotation has a default of its own, the old
- * certificate's, which a variable must not change under a running program. */
+/* The keyspace to limit the identity to; NULL: the default one. A rotation has a default of its
+ * own, the old certificate's, which a variable must not change under a running program. */
 static const char *scope_name(const struct tool *tool, enum certificate_kind kind, bool replaces)
 {
     return tool->keyspace != NULL || replaces || !takes_scope(kind) ? tool->keyspace
@@ -159,8 +160,10 @@ static enum tool_exit somebody_make(struct tool *tool, const struct keys *keys,
         identity_wipe(&signer);
         return TOOL_FAILED;
     }
-    const char *keyspace = scope_name(tool, kind, replaces);
-    uint64_t scope = keyspace == NULL ? 0 : certificate_scope(slice_of_text(keyspace));
+    const char *keyspace = keys->all_keyspaces ? NULL : scope_name(tool, kind, replaces);
+    uint64_t scope = keys->all_keyspaces ? CERTIFICATE_SCOPE_ALL
+                     : keyspace == NULL  ? 0
+                                         : certificate_scope(slice_of_text(keyspace));
     if (keyspace != NULL && tool->keyspace == NULL) {
         tool_warn(tool, "limiting the identity to keyspace %s, which COLUMBA_KEYSPACE names",
                   keyspace);
@@ -292,10 +295,15 @@ static const char *option_astray(const struct tool *tool, const struct keys *key
     if ((keys->days != NULL || keys->signer != NULL) && (!has_name || revokes)) {
         return "--days and --signer apply only when creating an identity";
     }
-    if (tool->keyspace != NULL &&
+    if (tool->keyspace != NULL && keys->all_keyspaces) {
+        return "give either --keyspace or --all-keyspaces";
+    }
+    if ((tool->keyspace != NULL || keys->all_keyspaces) &&
         (!has_name || revokes ||
          !takes_scope(certificate_kind_find(slice_of_text(tool->arguments[rotates ? 1 : 0]))))) {
-        return "--keyspace applies only when creating a service, user or issuer";
+        return keys->all_keyspaces
+                   ? "--all-keyspaces applies only when creating a service, user or issuer"
+                   : "--keyspace applies only when creating a service, user or issuer";
     }
     return keys->key != NULL && !has_name ? "--key applies only to a named identity" : NULL;
 }
@@ -366,6 +374,8 @@ enum tool_exit keys_run(struct tool *tool, int argc, const char **argv)
         {"key", 0, POPT_ARG_STRING, &keys.key, 0,
          "certify this public key from 'columba enrol'; with revoke, revoke only that device",
          "PUBLIC"},
+        {"all-keyspaces", 0, POPT_ARG_NONE, &keys.all_keyspaces, 0,
+         "make a service, user or issuer valid in every keyspace, also in future ones", NULL},
         {"overlap", 0, POPT_ARG_STRING, &keys.overlap, 0,
          "rotate: days for which identities signed by the old cluster key stay valid "
          "(default " OVERLAP_DAYS "); use 0 if the key was stolen",

@@ -81,7 +81,8 @@ static bool speaks_for(const struct certificate *certificate, struct slice user,
                        const struct roster_judge *judge)
 {
     struct id subject = certificate_subject(CERTIFICATE_USER, user);
-    if (judge->scope != 0 && certificate->scope != 0 && certificate->scope != judge->scope) {
+    if (judge->scope != 0 && certificate->scope != 0 &&
+        certificate->scope != CERTIFICATE_SCOPE_ALL && certificate->scope != judge->scope) {
         return false;
     }
     return (certificate->kind == CERTIFICATE_USER && id_equal(&certificate->subject, &subject)) ||

@@ -174,6 +174,7 @@ void request_conversation_create(struct core *core, const struct event *event)
     op->act->has_rivals = op->act->has_rivals || service_claims(core, op);
     op->act->call = call_time_of(core, event);
     op->act->needs_verdict = backend_check_applies(core, event, CHECK_CONVERSATION);
+    op->act->is_users_own = !id_is_zero(&event->request.user);
     if (request->created_at_ms != 0 && request->by.size == 0) {
         import_members_begin(core, op);
         return;

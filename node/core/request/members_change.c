@@ -78,5 +78,6 @@ void request_members_change(struct core *core, const struct event *event)
         return;
     }
     op->act->call = call_time_of(core, event);
+    op->act->is_users_own = !id_is_zero(&event->request.user);
     act_begin(core, op);
 }

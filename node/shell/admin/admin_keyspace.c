@@ -104,6 +104,9 @@ void keyspace_run(const struct call *call)
     } else if (call->argument_count == 2 && call_says(call, 0, "describe")) {
         describe(call);
     } else if (has_pairs && call_says(call, 0, "create")) {
+        if (call->node->directory.formats.active >= KEYSPACE_CREATED_SINCE) {
+            change.created_ms = call->node->turn.unix_ms;
+        }
         change_run(call, &change);
     } else if (has_pairs && count > 2 && call_says(call, 0, "alter")) {
         change.kind = RING_KEYSPACE_ALTER;

@@ -24,14 +24,14 @@ static void blocker_explain(const struct node *node, const struct upgrade_view *
     }
 }
 
-/* A member that was reinstalled with an old release gossips, but no node accepts its connections.
- */
+/* A member that was reinstalled with an old release: no node accepts its connections. */
 static void straggler_explain(const struct node *node, const struct upgrade_view *views,
                               char *out_next)
 {
     snprintf(out_next, NEXT_BYTES, "nothing");
     for (uint16_t i = 0; i < node->topology->node_count; i++) {
-        if (views[i].is_heard && views[i].formats.supported < node->directory.formats.active) {
+        if (node->peers[i].is_too_old ||
+            (views[i].is_heard && views[i].formats.supported < node->directory.formats.active)) {
             snprintf(out_next, NEXT_BYTES,
                      "%s runs an older release, which the other nodes reject: restart it "
                      "with " NODE_SOFTWARE " or later",

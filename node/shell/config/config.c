@@ -20,12 +20,19 @@
 #include "node/shell/config/units.h"
 #include "proto/webhook/secret.h"
 #include "proto/webhook/url.h"
+#include "trust/revoked.h"
 
 /* Nodes, names and texts of the largest file that is read, several times over. */
 #define CONFIG_ARENA_BYTES (16u * MIB)
 
 /* For a configuration that is no file, such as the packaged example: the same on every machine. */
 #define MEMORY_NOMINAL_BYTES (8 * CONFIG_GIB)
+
+/* What `auto` stands for. The journal outlasts two missed hourly backups. No person reaches the two
+ * limits, and the second one admits two of the largest groups. */
+static constexpr uint64_t JOURNAL_AUTO_MS = UINT64_C(4) * 60 * 60 * 1000;
+static constexpr uint64_t CONVERSATIONS_AUTO_PER_H = 1000;
+static constexpr uint64_t INVITATIONS_AUTO_PER_H = 20000;
 
 #define DATACENTER_DEFAULT "dc1"
 #define RACK_DEFAULT "rack1"
@@ -45,6 +52,36 @@ static enum columba_error io_threads_choose(struct config_load *load)
     return COLUMBA_OK;
 }
 
+static void autos_set(struct config *config)
+{
+    if (config->is_auto[CONFIG_backup_journal_ms]) {
+        config->backup_journal_ms = *config->backup_directory == '\0' ? 0 : JOURNAL_AUTO_MS;
+    }
+    if (config->is_auto[CONFIG_user_conversations_per_h]) {
+        config->user_conversations_per_h = CONVERSATIONS_AUTO_PER_H;
+    }
+    if (config->is_auto[CONFIG_user_invitations_per_h]) {
+        config->user_invitations_per_h = INVITATIONS_AUTO_PER_H;
+    }
+}
+
+static enum columba_error revoked_resolve(struct config_load *load)
+{
+    struct config *config = load->config;
+    config->revoked_path = config->revoked;
+    if (*config->revoked != '\0' || *config->identity == '\0') {
+        return COLUMBA_OK;
+    }
+    const size_t size = strlen(config->identity) + sizeof REVOKED_FILE;
+    char *path = arena_allocate(&config->arena, size);
+    if (path == NULL) {
+        return ERR_NO_MEMORY;
+    }
+    revoked_path_beside(config->identity, path, size);
+    config->revoked_path = path;
+    return COLUMBA_OK;
+}
+
 static enum columba_error defaults_set(struct config_load *load)
 {
     for (unsigned i = 0; i < CONFIG_OPTION_COUNT; i++) {
@@ -59,6 +96,7 @@ static enum columba_error defaults_set(struct config_load *load)
             return error == ERR_CONFIGURATION ? ERR_INTERNAL : error;
         }
     }
+    autos_set(load->config);
     load->config->container_bytes = load->is_file ? machine_memory_cgroup_bytes() : UINT64_MAX;
     memory_plan_apply(load->config,
                       load->is_file ? machine_memory_share_bytes() : MEMORY_NOMINAL_BYTES);
@@ -466,7 +504,7 @@ static enum columba_error config_resolve(struct config_load *load)
     static enum columba_error (*const steps[])(struct config_load *) = {
         defaults_set,      listen_parse,    nodes_resolve,     factors_resolve,     listen_check,
         http_listen_check, limits_check,    replace_check,     bootstrap_check,     data_key_check,
-        audit_check,       backup_s3_check, push_secret_check, send_check_validate,
+        audit_check,       backup_s3_check, push_secret_check, send_check_validate, revoked_resolve,
     };
     for (size_t i = 0; i < sizeof steps / sizeof *steps; i++) {
         enum columba_error error = steps[i](load);

@@ -78,7 +78,8 @@ struct config {
     struct address listen_address;
     struct address advertise_address;
     uint32_t lines[CONFIG_OPTION_COUNT]; /* where each was given; 0: it was not */
-    bool is_auto[CONFIG_OPTION_COUNT];   /* its value is from memory_plan.h */
+    bool is_auto[CONFIG_OPTION_COUNT];   /* the node has chosen its value */
+    const char *revoked_path; /* `revoked`, or its default, which need not exist; empty: neither */
     uint64_t container_bytes; /* the cgroup's memory limit at the start; UINT64_MAX: none */
     bool has_nodes;
     bool has_replication;

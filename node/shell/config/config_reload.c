@@ -40,6 +40,7 @@ static const bool reloadable[CONFIG_OPTION_COUNT] = {
     [CONFIG_user_claims_per_h] = true,
     [CONFIG_identity_writes_per_s] = true,
     [CONFIG_identity_bytes_per_h] = true,
+    [CONFIG_identity_bytes_per_month] = true,
     [CONFIG_peer_requests_max] = true,
     [CONFIG_connection_output_bytes] = true,
     [CONFIG_connection_output_max_bytes] = true,
@@ -58,7 +59,11 @@ enum config_change config_change_of(const struct config *running, const struct c
     char after[OPTION_TEXT_BYTES];
     option_format(&options[option], running, before);
     option_format(&options[option], wanted, after);
-    if (strcmp(before, after) == 0 || (running->is_auto[option] && wanted->is_auto[option])) {
+    /* A limit that is `auto` counts other requests than the same number would. */
+    const bool changes_meaning =
+        reloadable[option] && running->is_auto[option] != wanted->is_auto[option];
+    if ((strcmp(before, after) == 0 && !changes_meaning) ||
+        (running->is_auto[option] && wanted->is_auto[option])) {
         return CONFIG_UNCHANGED;
     }
     /* Rebuilds and streaming in progress rely on repair staying enabled. */
@@ -99,6 +104,7 @@ void config_adopt(struct config *running, const struct config *wanted)
     for (unsigned i = 0; i < CONFIG_OPTION_COUNT; i++) {
         if (config_change_of(running, wanted, (enum config_option)i) == CONFIG_RELOADABLE) {
             option_number_set(&options[i], running, option_number(&options[i], wanted));
+            running->is_auto[i] = wanted->is_auto[i];
         }
     }
 }

@@ -18,6 +18,8 @@
 #include "base/limits.h"
 
 #define CONFIG_LEVELS "ONE|TWO|THREE|QUORUM|ALL|LOCAL_ONE|LOCAL_QUORUM|EACH_QUORUM"
+/* As the choices of a NUMBER or BYTES: it also accepts this word, which its member holds as 0. */
+#define CONFIG_UNLIMITED "unlimited"
 #define CONFIG_DAY_MS (UINT64_C(24) * 60 * 60 * 1000)
 #define CONFIG_GIB (UINT64_C(1) << 30)
 
@@ -36,7 +38,7 @@
     X(CHOICE, insecure_listen, "insecure_listen", "false", 0, 0, "false|true",                      \
       "Run without an identity, for experiments. Connections are unencrypted, and anyone who reaches the port can read and write everything. Loopback only.") \
     X(TEXT, revoked, "revoked", "", 0, 1024, "",                                                    \
-      "File of revoked identities, written by `columbactl keys revoke`. The node reloads it when it changes and closes their connections.") \
+      "File of revoked identities, written by `columbactl keys revoke`. The node reloads it when it changes and closes their connections. Empty: `cluster.revoked` beside `identity`, as soon as it exists.") \
     X(TEXT, audit_log, "audit_log", "", 0, 1024, "",                                                \
       "File that records admin commands and rejected access, one JSON line each. The node creates a new file when the old one is renamed. Empty: no audit log.") \
     X(CHOICE, audit_members, "audit_members", "false", 0, 0, "false|true",                          \
@@ -65,8 +67,8 @@
       "The bucket's region.")                                                                       \
     X(TEXT, backup_s3_credentials, "backup_s3_credentials", "", 0, 1024, "",                        \
       "AWS credentials file with one profile, read before each request. Empty: the node uses the role of its pod or container.") \
-    X(DURATION, backup_journal_ms, "backup_journal", "0", 0, 30 * CONFIG_DAY_MS, "",                \
-      "How long commit logs are kept for point-in-time restore (--until). Each backup includes the commits since the previous one. 0: only whole backups can be restored.") \
+    X(DURATION, backup_journal_ms, "backup_journal", "auto", 0, 30 * CONFIG_DAY_MS, "",             \
+      "How long commit logs are kept for point-in-time restore (--until). Each backup includes the commits since the previous one. auto: 4h, from this node's first backup on. 0: only whole backups can be restored.") \
     X(TEXT, datacenter, "datacenter", "", 0, NODE_NAME_MAX_BYTES, "",                               \
       "This node's data centre. Empty: as in `nodes`, or dc1.")                                     \
     X(TEXT, rack, "rack", "", 0, NODE_NAME_MAX_BYTES, "",                                           \
@@ -160,10 +162,10 @@
       "The relay's `/recheck` URL. The node polls it and rechecks the notifications that have waited there, so that none announces a message that was read or deleted meanwhile. Needs push_secret.") \
     X(CHOICE, push_format, "push_format", "lines", 0, 0, "lines|json",                              \
       "Body of a request to push_url: JSON lines, or one JSON object with the array `notifications`. The Standard Webhooks libraries expect `json`.") \
-    X(CHOICE, push_silences, "push_silences", "user", 0, 0, "user|device",                          \
+    X(CHOICE, push_silences, "push_silences", "device", 0, 0, "user|device",                        \
       "Who gets no notification once a device has confirmed a message. With `device`, an open desktop does not silence the phone.") \
     X(TEXT, send_check_url, "send_check_url", "", 0, 4096, "",                                      \
-      "URL at which the backend allows or rejects each message and edit of a user. Set it on every node. Empty: no check.") \
+      "URL at which the backend allows or rejects each text of a user: messages, edits, reactions, columns, titles and profiles. Set it on every node. Empty: no check.") \
     X(TEXT, send_check_secret, "send_check_secret", "", 0, 128, "",                                 \
       "Signs requests to send_check_url, which requires it: `whsec_` and 24 to 64 random bytes in base64. During a rotation, give two secrets of 32 bytes, separated by a space.") \
     X(DURATION, send_check_timeout_ms, "send_check_timeout", "1s", 1, 2000, "",                     \
@@ -172,42 +174,36 @@
       "What happens to a message if send_check_url fails or times out. With `reject`, the send fails with UNAVAILABLE and can be retried.") \
     X(NUMBER, send_check_calls_max, "send_check_calls", "128", 1, 4096, "",                         \
       "Maximum calls in flight, and connections, from this node to send_check_url. Further sends fail with OVERLOADED.") \
-    X(CHOICE, send_check_reactions, "send_check_reactions", "false", 0, 0, "false|true",            \
-      "Also send reactions to send_check_url.")                                                     \
-    X(CHOICE, send_check_columns, "send_check_columns", "false", 0, 0, "false|true",                \
-      "Also send the columns that users set on messages to send_check_url.")                        \
-    X(CHOICE, send_check_conversations, "send_check_conversations", "false", 0, 0, "false|true",    \
-      "Also send the name, title, avatar and fields that a user gives a conversation to send_check_url.") \
-    X(CHOICE, send_check_profiles, "send_check_profiles", "false", 0, 0, "false|true",              \
-      "Also send a user's display name, avatar and fields to send_check_url.")                      \
     X(NUMBER, connections_max, "limits.connections_max", "12000", 8, 1000000, "",                   \
       "Maximum client connections; more are rejected. Nodes and operators have separate slots.")    \
     X(NUMBER, user_connections_max, "limits.user_connections", "256", 1, 1000000, "",               \
       "Maximum connections using one user's identities and tokens. A further connection closes the oldest.") \
     X(NUMBER, connection_requests_max, "limits.connection_requests", "512", 1, 65536, "",           \
       "Maximum requests in flight per client connection; more wait in its socket.")                 \
-    X(NUMBER, connection_requests_per_s, "limits.connection_requests_per_s", "0", 0, 1000000000, "", \
-      "Average requests per second per client, with bursts of ten seconds' worth; more fail with RATE_LIMITED. All connections of one user count as one client. 0: no limit.") \
-    X(NUMBER, user_sends_per_s, "limits.user_sends_per_s", "0", 0, 1000000000, "",                  \
-      "Average messages and changes per second per user, over all connections to this node; more fail with RATE_LIMITED. 0: no limit.") \
-    X(BYTES, user_bytes_per_s, "limits.user_bytes_per_s", "0", 0, 1024 * CONFIG_GIB, "",            \
-      "Average bytes of messages and changes per second per user on this node. 0: no limit.")       \
-    X(NUMBER, conversation_sends_per_s, "limits.conversation_sends_per_s", "0", 0, 1000000, "",     \
-      "Average messages and changes per second per conversation on this node. 0: no limit.")        \
-    X(NUMBER, member_sends_per_min, "limits.member_sends_per_min", "0", 0, 1000000, "",             \
-      "Messages and changes per minute by one user in one conversation; all may come in one burst. 0: no limit.") \
-    X(NUMBER, user_conversations_per_h, "limits.user_conversations_per_h", "0", 0, 1000000, "",     \
-      "Conversations that one user may create per hour; all may come in one burst. 0: no limit.")   \
-    X(NUMBER, user_invitations_per_h, "limits.user_invitations_per_h", "0", 0, 1000000, "",         \
-      "Members that one user may add per hour, including those of new conversations. 0: no limit.") \
-    X(NUMBER, user_reports_per_h, "limits.user_reports_per_h", "30", 0, 1000000, "",                \
-      "Reports per user per hour on this node. 0: no limit.")                                       \
-    X(NUMBER, user_claims_per_h, "limits.user_claims_per_h", "0", 0, 1000000, "",                   \
-      "Key package claims per user per hour. Adding a device to an encrypted conversation takes about two. 0: no limit.") \
-    X(NUMBER, identity_writes_per_s, "limits.identity_writes_per_s", "0", 0, 1000000, "",           \
-      "Average writes of any kind per second with one user's identities on this node, with bursts of ten seconds' worth. Backends are not counted. New configurations set 200. 0: no limit.") \
-    X(BYTES, identity_bytes_per_h, "limits.identity_bytes_per_h", "0", 0, 64 * CONFIG_GIB, "",      \
-      "Bytes that one user's identities may write per hour on this node, attachments included; all may come in one burst. Backends are not counted. New configurations set 2GiB. 0: no limit.") \
+    X(NUMBER, connection_requests_per_s, "limits.connection_requests_per_s", "unlimited", 1, 1000000000, CONFIG_UNLIMITED, \
+      "Average requests per second per client, with bursts of ten seconds' worth; more fail with RATE_LIMITED. All connections of one user count as one client.") \
+    X(NUMBER, user_sends_per_s, "limits.user_sends_per_s", "unlimited", 1, 1000000000, CONFIG_UNLIMITED, \
+      "Average messages and changes per second per user, over all connections to this node; more fail with RATE_LIMITED. It also counts what a backend sends in that user's name.") \
+    X(BYTES, user_bytes_per_s, "limits.user_bytes_per_s", "unlimited", 1, 1024 * CONFIG_GIB, CONFIG_UNLIMITED, \
+      "Average bytes of messages and changes per second per user on this node.")                    \
+    X(NUMBER, conversation_sends_per_s, "limits.conversation_sends_per_s", "unlimited", 1, 1000000, CONFIG_UNLIMITED, \
+      "Average messages and changes per second per conversation on this node.")                     \
+    X(NUMBER, member_sends_per_min, "limits.member_sends_per_min", "unlimited", 1, 1000000, CONFIG_UNLIMITED, \
+      "Messages and changes per minute by one user in one conversation; all may come in one burst.") \
+    X(NUMBER, user_conversations_per_h, "limits.user_conversations_per_h", "auto", 1, 1000000, CONFIG_UNLIMITED, \
+      "Conversations that one user may create per hour; all may come in one burst. auto: 1000, counting only the user's own requests. A number also counts what a backend creates in that user's name.") \
+    X(NUMBER, user_invitations_per_h, "limits.user_invitations_per_h", "auto", 1, 1000000, CONFIG_UNLIMITED, \
+      "Members that one user may add per hour, including those of new conversations. auto: 20000, counting only the user's own requests. A number also counts those whom a backend adds in that user's name.") \
+    X(NUMBER, user_reports_per_h, "limits.user_reports_per_h", "30", 1, 1000000, CONFIG_UNLIMITED,  \
+      "Reports per user per hour on this node.")                                                    \
+    X(NUMBER, user_claims_per_h, "limits.user_claims_per_h", "20000", 1, 1000000, CONFIG_UNLIMITED, \
+      "Key package claims per user per hour. Adding a device to an encrypted conversation takes about two. Beyond the limit, devices are added with their last-resort packages.") \
+    X(NUMBER, identity_writes_per_s, "limits.identity_writes_per_s", "200", 1, 1000000, CONFIG_UNLIMITED, \
+      "Average writes of any kind per second in one user's own requests to this node, with bursts of ten seconds' worth. A user's own requests are those with the user's identity, or with `as_user`.") \
+    X(BYTES, identity_bytes_per_h, "limits.identity_bytes_per_h", "2GiB", 1, 64 * CONFIG_GIB, CONFIG_UNLIMITED, \
+      "Bytes that one user's own requests may write per hour on this node, attachments included; all may come in one burst.") \
+    X(BYTES, identity_bytes_per_month, "limits.identity_bytes_per_month", "20GiB", 1, 65536 * CONFIG_GIB, CONFIG_UNLIMITED, \
+      "Bytes that one user's own requests may write in 30 days on this node.")                      \
     X(NUMBER, peer_requests_max, "limits.peer_requests", "16384", 1, 1000000, "",                   \
       "Maximum requests in flight from one other node; more wait in its socket.")                   \
     X(NUMBER, requests_max, "limits.requests", "98304", 1, 1000000, "",                             \

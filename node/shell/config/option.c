@@ -50,6 +50,11 @@ void option_number_set(const struct option *option, struct config *config, uint6
     }
 }
 
+bool option_may_be_unlimited(const struct option *option)
+{
+    return strcmp(option->choices, CONFIG_UNLIMITED) == 0;
+}
+
 static bool is_among(const char *value, const char *const *words)
 {
     while (*words != NULL && strcasecmp(value, *words) != 0) {
@@ -166,6 +171,10 @@ enum columba_error option_set(const struct option *option, struct config *config
         config->is_auto[option - options] = true;
         return COLUMBA_OK;
     }
+    if (option_may_be_unlimited(option) && strcmp(value, CONFIG_UNLIMITED) == 0) {
+        option_number_set(option, config, 0);
+        return COLUMBA_OK;
+    }
     value = boolean_translate(option, value);
     switch (option->kind) {
     case OPTION_TEXT:
@@ -216,6 +225,10 @@ void option_text_format(const char *value, char *out_text)
 void option_format(const struct option *option, const struct config *config, char *out_text)
 {
     const void *place = option_place_const(option, config);
+    if (option_may_be_unlimited(option) && option_number(option, config) == 0) {
+        snprintf(out_text, OPTION_TEXT_BYTES, CONFIG_UNLIMITED);
+        return;
+    }
     switch (option->kind) {
     case OPTION_TEXT:
         option_text_format(*(const char *const *)place, out_text);
@@ -254,6 +267,7 @@ void option_allowed(const struct option *option, char *out_text)
 {
     char min[UNITS_TEXT_BYTES];
     char max[UNITS_TEXT_BYTES];
+    const char *word = option_may_be_unlimited(option) ? ", or " CONFIG_UNLIMITED : "";
     switch (option->kind) {
     case OPTION_TEXT:
         snprintf(out_text, OPTION_TEXT_BYTES,
@@ -261,14 +275,14 @@ void option_allowed(const struct option *option, char *out_text)
                  option->max);
         return;
     case OPTION_NUMBER:
-        snprintf(out_text, OPTION_TEXT_BYTES, "a whole number from %" PRIu64 " to %" PRIu64,
-                 option->min, option->max);
+        snprintf(out_text, OPTION_TEXT_BYTES, "a whole number from %" PRIu64 " to %" PRIu64 "%s",
+                 option->min, option->max, word);
         return;
     case OPTION_BYTES:
         units_format_bytes(option->min, min);
         units_format_bytes(option->max, max);
         snprintf(out_text, OPTION_TEXT_BYTES,
-                 "a size from %s to %s, with its unit (" UNITS_SIZES ")", min, max);
+                 "a size from %s to %s, with its unit (" UNITS_SIZES ")%s", min, max, word);
         return;
     case OPTION_DURATION:
         units_format_duration(option->min, min);

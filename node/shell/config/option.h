@@ -33,6 +33,7 @@ extern const struct option options[CONFIG_OPTION_COUNT];
 /* The longest text that an option may have, each byte escaped, and in quotes. */
 #define OPTION_TEXT_BYTES (2u * 4096u + 3u)
 
+bool option_may_be_unlimited(const struct option *option);
 /* ERR_CONFIGURATION: not one of the values it allows. ERR_NO_MEMORY. */
 enum columba_error option_set(const struct option *option, struct config *config,
                               const char *value);

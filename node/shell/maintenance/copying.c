@@ -230,6 +230,12 @@ static enum columba_error backup_work(struct job *job)
     const struct backup_watch watch = {
         .context = &paced, .progress = progress_take, .drafted = draft_take};
     char subfolder[PATH_MAX];
+    if (node->config->backup_journal_ms > 0 && !kept_logs_begin(node)) {
+        log_warning(node->log, "backup_gap",
+                    "cannot create %s/" KEPT_LOGS_MARK_FILE
+                    ": %s. The next backup may lack a journal",
+                    node->directory.path, strerror(errno));
+    }
     const struct backup_order order = {
         .engine = node->engine,
         .keys = node->config->data_keys,

@@ -147,6 +147,7 @@ enum columba_error erase_compact(struct job *job, const struct erase_pass *pass,
     if (error == COLUMBA_OK && has_files) {
         error = removed_compact(job, &pass->sweep.set);
     }
+    kept_logs_trim(job->node);
     (void)job_advance(job, error == COLUMBA_OK ? ERASE_PROGRESS_TOTAL : 0, ERASE_PROGRESS_TOTAL);
     outcome_say(job, &pass->sweep, error);
     if (error == ERR_DISK_FULL) {

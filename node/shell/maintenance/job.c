@@ -227,6 +227,7 @@ enum columba_error job_compact(struct job *job)
     const struct engine_compact_watch watch = {.context = job, .written = compacted_take};
     job_remember(job, json_object()); /* RocksDB keeps nothing of half a compaction */
     const enum columba_error error = engine->table->compact(engine, &watch);
+    kept_logs_trim(job->node);
     if (error == ERR_DISK_FULL) {
         job_say_disk_full(job);
     } else if (error != COLUMBA_OK) {

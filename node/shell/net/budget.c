@@ -16,6 +16,8 @@ bool budget_retune(struct node *node)
     struct quota_limits limits = {0};
     limits.rate[WRITES][QUOTA_REQUESTS] = node->config->identity_writes_per_s;
     limits.rate[KIBIBYTES][QUOTA_REQUESTS] = (node->config->identity_bytes_per_h + KIB - 1) / KIB;
+    limits.rate[QUOTA_WRITTEN][QUOTA_REQUESTS] =
+        (node->config->identity_bytes_per_month + KIB - 1) / KIB;
     return quota_retune(&node->budget.quota, memory_system(), &limits);
 }
 
@@ -33,15 +35,16 @@ void budget_clear(struct node *node)
 static void refuse(struct node *node, const struct event *event, enum quota_of lacking,
                    uint32_t wait_ms)
 {
-    const char *text =
-        lacking == WRITES
-            ? "this user is writing too fast (limits.identity_writes_per_s)"
-            : "this user has written too much in an hour (limits.identity_bytes_per_h)";
+    static const char *const texts[QUOTA_KINDS] = {
+        [WRITES] = "this user is writing too fast (limits.identity_writes_per_s)",
+        [KIBIBYTES] = "this user has written too much in an hour (limits.identity_bytes_per_h)",
+        [QUOTA_WRITTEN] =
+            "this user has written too much in 30 days (limits.identity_bytes_per_month)"};
     const bool never_fits = wait_ms == QUOTA_NEVER;
     const struct message refusal = {
         .type = MESSAGE_STATUS,
         .status = {.error = never_fits ? ERR_TOO_LARGE : ERR_RATE_LIMITED,
-                   .text = slice_of_text(text),
+                   .text = slice_of_text(texts[lacking]),
                    .retry_after_ms = never_fits ? 0 : wait_ms}};
     node->counters.requests_over_budget++;
     connection_reply(node, event->request.request_id, &refusal);
@@ -66,11 +69,12 @@ bool budget_allows(struct node *node, const struct event *event)
         return true;
     }
     const uint64_t who = XXH3_64bits_withSeed(user->bytes, ID_BYTES, node->budget.seed);
+    const uint32_t kibibytes = (uint32_t)((request->ticket.bytes + KIB - 1) / KIB);
     const struct quota_cost costs[] = {
-        {WRITES, who, 1}, {KIBIBYTES, who, (uint32_t)((request->ticket.bytes + KIB - 1) / KIB)}};
+        {WRITES, who, 1}, {KIBIBYTES, who, kibibytes}, {QUOTA_WRITTEN, who, kibibytes}};
     enum quota_of lacking = WRITES;
-    const uint32_t wait_ms =
-        quota_take_all(&node->budget.quota, costs, 2, node_now_ms(node), &lacking);
+    const uint32_t wait_ms = quota_take_all(
+        &node->budget.quota, costs, sizeof costs / sizeof *costs, node_now_ms(node), &lacking);
     if (wait_ms > 0) {
         refuse(node, event, lacking, wait_ms);
     }

@@ -1,5 +1,5 @@
 /*
- * The write budget of user identities (limits.identity_writes_per_s, limits.identity_bytes_per_h).
+ * The write budget of user identities (the keys limits.identity_…).
  * It counts every write request as it arrives, whatever it stores: messages, rows, attachments, key
  * packages. Backends, and so imports and benchmarks, have no user and are not counted.
  */

@@ -200,7 +200,9 @@ void carryover_attach_outgoing(struct node *node)
 static void connection_attach(struct node *node, struct detached_connection *detached)
 {
     COLUMBA_ASSERT(detached->kind == DETACHED_CLIENT);
-    if (topology_keyspace_by_number(node->topology, detached->keyspace) == NULL) {
+    const struct topology_keyspace *keyspace =
+        topology_keyspace_by_number(node->topology, detached->keyspace);
+    if (keyspace == NULL) {
         return;
     }
     struct connection *connection = connection_create(node);
@@ -210,7 +212,8 @@ static void connection_attach(struct node *node, struct detached_connection *det
     connection->keyspace = detached->keyspace;
     bool is_accepted = stream_attach(&connection->stream, &detached->stream);
     if (is_accepted) {
-        is_accepted = passport_flaw(node, &connection->stream, ROLE_CLIENT) == NULL;
+        is_accepted = passport_flaw(node, &connection->stream, ROLE_CLIENT) == NULL &&
+                      passport_keyspace_flaw(node, &connection->stream, keyspace->name) == NULL;
     }
     if (!is_accepted || !connection_settle(connection, CONNECTION_CLIENT, NODE_NONE)) {
         stream_close(&connection->stream);

@@ -182,6 +182,7 @@ static void ping_answer(struct connection *connection, const struct frame *frame
         connection_answer(connection, frame->request_id, &pong);
     } else if (connection->state == CONNECTION_NODE) {
         progress_hear(connection->node, connection->peer, ping);
+        gossiper_keys_learn(connection->node, connection->peer, ping->gossip_keys, true);
     }
 }
 

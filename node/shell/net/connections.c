@@ -70,14 +70,24 @@ static enum peer_role role_of(const struct connection *connection)
                                                : ROLE_CLIENT;
 }
 
+static const char *flaw_of(const struct connection *connection)
+{
+    struct node *node = connection->node;
+    const char *flaw = passport_flaw(node, &connection->stream, role_of(connection));
+    const struct topology_keyspace *keyspace =
+        topology_keyspace_by_number(node->topology, connection->keyspace);
+    return flaw == NULL && connection->state == CONNECTION_CLIENT && keyspace != NULL
+               ? passport_keyspace_flaw(node, &connection->stream, keyspace->name)
+               : flaw;
+}
+
 void connections_review(struct node *node)
 {
     list_for_each_safe(at, &node->connections.all)
     {
         struct connection *connection = container_of(at, struct connection, link);
-        const char *flaw = connection->state == CONNECTION_HANDSHAKE
-                               ? NULL /* still to be asked */
-                               : passport_flaw(node, &connection->stream, role_of(connection));
+        const char *flaw = connection->state == CONNECTION_HANDSHAKE ? NULL /* still to be asked */
+                                                                     : flaw_of(connection);
         if (flaw != NULL && connection->stream.state == STREAM_OPEN) {
             node->counters.channels_refused++;
             connection_refuse(connection, 0, ERR_UNTRUSTED, flaw);

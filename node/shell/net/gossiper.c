@@ -115,7 +115,7 @@ static void packets_send(struct node *node)
         union address_socket socket;
         uint8_t sealed[GOSSIP_PACKET_MAX_BYTES + DATAGRAM_OVERHEAD_BYTES];
         if (gossiper->datagrams != NULL) {
-            datagram_seal(gossiper->datagrams, packet, sealed);
+            gossip_keys_seal(node, packet, sealed);
             packet = slice_of(sealed, packet.size + DATAGRAM_OVERHEAD_BYTES);
         }
         uv_buf_t bytes = uv_buf_init((char *)(uintptr_t)packet.data, (unsigned)packet.size);
@@ -337,6 +337,22 @@ static void packet_allocate(uv_handle_t *handle, size_t suggested, uv_buf_t *out
     *out_buffer = uv_buf_init((char *)node->gossiper.packet, sizeof node->gossiper.packet);
 }
 
+/* False: it cannot be opened. */
+static bool packet_take(struct node *node, const struct gossip_address *from, struct slice packet)
+{
+    uint8_t opened[sizeof node->gossiper.packet];
+    if (node->gossiper.datagrams != NULL) {
+        if (!gossip_keys_unseal(node, packet, opened)) {
+            return false;
+        }
+        packet = slice_of(opened, packet.size - DATAGRAM_OVERHEAD_BYTES);
+    }
+    node->gossiper.table->clock_due(node);
+    gossip_receive(node->gossiper.gossip, node_now_ms(node), from, packet);
+    drain_all(node);
+    return true;
+}
+
 static void packet_arrived(uv_udp_t *udp, ssize_t size, const uv_buf_t *buffer,
                            const struct sockaddr *socket, unsigned flags)
 {
@@ -347,19 +363,12 @@ static void packet_arrived(uv_udp_t *udp, ssize_t size, const uv_buf_t *buffer,
         return;
     }
     struct slice packet = slice_of(buffer->base, (size_t)size);
-    uint8_t opened[sizeof node->gossiper.packet];
     turn_begin(node);
     node->counters.gossip_received++;
-    if (node->gossiper.datagrams != NULL) {
-        if (!datagram_open(node->gossiper.datagrams, node_now_ms(node), packet, opened)) {
-            node->counters.gossip_refused++;
-            return;
-        }
-        packet = slice_of(opened, packet.size - DATAGRAM_OVERHEAD_BYTES);
+    if (!packet_take(node, &from, packet)) {
+        node->counters.gossip_refused++;
+        gossip_keys_hold(node, &from, packet);
     }
-    node->gossiper.table->clock_due(node);
-    gossip_receive(node->gossiper.gossip, node_now_ms(node), &from, packet);
-    drain_all(node);
 }
 
 /* ---- starting and stopping ---- */
@@ -488,6 +497,15 @@ void gossiper_unreachable(struct node *node, uint16_t index)
         gossip_hint_unreachable(node->gossiper.gossip, node_now_ms(node),
                                 &node->topology->nodes[index].host_id);
         drain_all(node);
+    }
+}
+
+void gossiper_keys_learn(struct node *node, uint16_t index, struct slice keys, bool replaces)
+{
+    struct held_packet held;
+    if (gossip_keys_learn(node, index, keys, replaces) && node->gossiper.is_open &&
+        gossip_keys_release(node, index, &held)) {
+        (void)packet_take(node, &held.from, slice_of(held.bytes, held.size));
     }
 }
 

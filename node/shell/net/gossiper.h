@@ -62,6 +62,8 @@ void gossiper_close(struct node *node);
 void gossiper_clear(struct node *node);
 /* The keys of packets, as they are now (passport.h). */
 void gossiper_rekey(struct node *node);
+/* As gossip_keys_learn. */
+void gossiper_keys_learn(struct node *node, uint16_t index, struct slice keys, bool replaces);
 /* For the turn: does what is due, so that a busy loop cannot starve it. */
 void gossiper_turn(struct node *node);
 

@@ -49,7 +49,9 @@ struct message greeting_welcome(const struct node *node, const struct topology_k
              .directory_id = node->directory.identity.id,
              .accepts_loss = node->directory.identity.accepts_loss,
              .document = is_to_node ? node->ring.record.document : slice_of(NULL, 0),
-             .keyspace_number = keyspace->number},
+             .keyspace_number = keyspace->number,
+             .revoked_nodes = is_to_node ? slice_of(NULL, 0)
+                                         : revoked_nodes_bytes(&node->passport.revoked_nodes)},
     };
 }
 

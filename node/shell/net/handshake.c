@@ -130,6 +130,18 @@ static bool hello_cluster_is_right(const struct node *node, const struct message
     return takes_any || slice_equal(hello->cluster_name, node->topology->cluster_name);
 }
 
+/* For `upgrade status`: such a node gets no gossip keys, so its gossip cannot name its release. */
+static void old_member_note(const struct connection *connection, const struct message_hello *hello)
+{
+    struct node *node = connection->node;
+    const uint16_t index = topology_node_by_host(node->topology, &hello->host_id);
+    if (hello->role == ROLE_NODE && index != TOPOLOGY_NODE_NONE &&
+        passport_shows(node, &connection->stream, &hello->host_id)) {
+        node->peers[index].is_too_old =
+            !upgrade_admits(&node->directory.formats, hello->protocol_max);
+    }
+}
+
 /* False: refused. */
 static bool hello_check(struct connection *connection, uint64_t asked_id,
                         const struct message_hello *hello)
@@ -139,6 +151,7 @@ static bool hello_check(struct connection *connection, uint64_t asked_id,
     if (connection->protocol == 0) {
         negotiation_explain(connection->node, hello, text, sizeof text);
         negotiation_failure_log(connection->node, hello, text);
+        old_member_note(connection, hello);
         hello_refuse(connection, asked_id, ERR_PROTOCOL_VERSION, text);
         return false;
     }
@@ -185,6 +198,9 @@ static void settle(struct connection *connection, uint64_t asked_id,
         struct message welcome = greeting_welcome(node, keyspace_of(connection),
                                                   connection->protocol, state == CONNECTION_NODE);
         welcome.welcome.progress = state == CONNECTION_NODE ? node->progress.peers[peer].own : 0;
+        if (state == CONNECTION_NODE) {
+            welcome.welcome.gossip_keys = gossip_keys_own(node);
+        }
         if (state == CONNECTION_NODE && connection->is_resumed) {
             greeting_shorten(node, hello, &welcome.welcome);
         }
@@ -256,13 +272,12 @@ static const struct topology_keyspace *keyspace_asked(const struct topology *top
                                      : topology_keyspace_by_name(topology, hello->keyspace);
 }
 
-static bool is_in_scope(const struct connection *connection, const struct message_hello *hello)
+static const char *keyspace_flaw(const struct connection *connection,
+                                 const struct message_hello *hello)
 {
-    const struct channel *channel = connection->stream.channel;
     const struct slice name =
         hello->keyspace.size > 0 ? hello->keyspace : connection->node->topology->keyspaces->name;
-    return channel == NULL || channel->other.scope == 0 ||
-           channel->other.scope == certificate_scope(name);
+    return passport_keyspace_flaw(connection->node, &connection->stream, name);
 }
 
 static void settle_client(struct connection *connection, uint64_t asked_id,
@@ -270,11 +285,10 @@ static void settle_client(struct connection *connection, uint64_t asked_id,
 {
     const struct topology *topology = connection->node->topology;
     const struct topology_keyspace *keyspace = keyspace_asked(topology, hello);
-    if (!is_in_scope(connection, hello)) {
+    const char *flaw = keyspace_flaw(connection, hello);
+    if (flaw != NULL) {
         connection->node->counters.channels_refused++;
-        connection_refuse(connection, asked_id, ERR_UNTRUSTED,
-                          "the certificate is limited to another keyspace: connect with that "
-                          "keyspace's name (--keyspace)");
+        connection_refuse(connection, asked_id, ERR_UNTRUSTED, flaw);
         return;
     }
     if (keyspace == NULL) {
@@ -314,8 +328,8 @@ void handshake_foretold(struct connection *connection, uint64_t asked_id,
     const struct topology_keyspace *keyspace = keyspace_asked(node->topology, hello);
     const uint32_t protocol = negotiation_answer(node, hello);
     if (hello->role == ROLE_CLIENT && protocol != 0 && hello_cluster_is_right(node, hello) &&
-        keyspace != NULL && is_in_scope(connection, hello) &&
-        passport_flaw(node, &connection->stream, ROLE_CLIENT) == NULL &&
+        keyspace != NULL && passport_flaw(node, &connection->stream, ROLE_CLIENT) == NULL &&
+        keyspace_flaw(connection, hello) == NULL &&
         intake_has_place(&node->intake, INTAKE_CLIENTS)) {
         addresses_prepare(connection);
         struct message welcome = greeting_welcome(node, keyspace, protocol, false);

@@ -172,6 +172,9 @@ static enum columba_error revoked_take(struct passport *passport, FILE *file, ch
             error = revoked_parse(slice_of(text, size), passport->revoked, out_problem);
         }
     }
+    if (error == COLUMBA_OK) {
+        revoked_nodes_of(passport->revoked, &passport->revoked_nodes);
+    }
     free(text);
     return error;
 }
@@ -197,15 +200,20 @@ static enum columba_error revoked_read(struct passport *passport, const char *pa
 static bool revoked_look(struct node *node)
 {
     char problem[REVOKED_PROBLEM_BYTES];
-    if (!file_has_changed(node->config->revoked, &node->passport.revoked_file)) {
+    if (!file_has_changed(node->config->revoked_path, &node->passport.revoked_file)) {
         return false;
     }
-    if (revoked_read(&node->passport, node->config->revoked, problem) != COLUMBA_OK) {
+    const struct revoked_nodes before = node->passport.revoked_nodes;
+    if (revoked_read(&node->passport, node->config->revoked_path, problem) != COLUMBA_OK) {
         log_error(node->log, "revoked", "%s: %s; identities revoked earlier stay revoked",
-                  node->config->revoked, problem);
+                  node->config->revoked_path, problem);
         return false;
     }
-    log_info(node->log, "revoked", "%s: reloaded, %u lines", node->config->revoked,
+    if (!slice_equal(revoked_nodes_bytes(&before),
+                     revoked_nodes_bytes(&node->passport.revoked_nodes))) {
+        node->addresses.version++; /* so that every client gets a new WELCOME */
+    }
+    log_info(node->log, "revoked", "%s: reloaded, %u lines", node->config->revoked_path,
              node->passport.revoked->count);
     return true;
 }
@@ -238,9 +246,12 @@ static enum columba_error files_read(struct passport *passport, const struct con
         return ERR_INTERNAL;
     }
     enum columba_error error = identity_read(passport, config->identity, self, out_text);
-    if (error == COLUMBA_OK && *config->revoked != '\0' &&
-        revoked_read(passport, config->revoked, problem) != COLUMBA_OK) {
-        snprintf(out_text, CONFIG_PROBLEM_BYTES, "revoked %s: %s", config->revoked, problem);
+    struct stat status;
+    const bool has_list =
+        *config->revoked != '\0' || lstat(config->revoked_path, &status) == 0 || errno != ENOENT;
+    if (error == COLUMBA_OK && has_list &&
+        revoked_read(passport, config->revoked_path, problem) != COLUMBA_OK) {
+        snprintf(out_text, CONFIG_PROBLEM_BYTES, "revoked %s: %s", config->revoked_path, problem);
         error = ERR_CONFIGURATION;
     }
     return error;
@@ -338,6 +349,56 @@ const char *passport_flaw(const struct node *node, const struct stream *stream, 
         return certificate_flaw_text(CERTIFICATE_OUTLIVED);
     }
     return role_flaw(role, channel->other.kind);
+}
+
+/* While a node of the last release may still be a member, or return as one. */
+static bool admits_unscoped(const struct node *node)
+{
+    const struct formats *formats = &node->directory.formats;
+    return formats->active < DEFAULT_SCOPE_SINCE && formats->origin < DEFAULT_SCOPE_SINCE;
+}
+
+static void unscoped_warn(struct node *node, const struct certificate *certificate,
+                          struct slice keyspace)
+{
+    char id[ID_TEXT_BYTES];
+    uint64_t left_out;
+    if (log_limit_allows(&node->passport.scope_lines, node_now_ms(node), &left_out)) {
+        id_to_text(&certificate->subject, id);
+        log_warning(node->log, "identity",
+                    "the %s %s uses keyspace %.*s, but it or its issuer names no keyspace, and "
+                    "will be rejected once the upgrade is finalized: issue it with --keyspace",
+                    certificate_kind_name(certificate->kind), id, (int)keyspace.size,
+                    (const char *)keyspace.data);
+    }
+}
+
+const char *passport_keyspace_flaw(struct node *node, const struct stream *stream,
+                                   struct slice keyspace)
+{
+    if (stream->channel == NULL) {
+        return NULL;
+    }
+    const struct certificate *certificate = &stream->channel->other;
+    const struct topology_keyspace *found = topology_keyspace_by_name(node->topology, keyspace);
+    const bool opens =
+        certificate_opens(certificate, keyspace, found != NULL && found->number == 0);
+    if (!opens && !certificate_opens(certificate, keyspace, true)) {
+        return "the certificate is limited to another keyspace: connect with that keyspace's name "
+               "(--keyspace)";
+    }
+    if (!opens && !admits_unscoped(node)) {
+        return "the certificate, or its issuer's, is valid only in the default keyspace: have one "
+               "issued with --keyspace";
+    }
+    if (found != NULL && certificate_predates(certificate, found->created_ms)) {
+        return "the certificate, or its issuer's, is older than this keyspace, and may be for a "
+               "dropped one of the same name: have a new one issued";
+    }
+    if (!opens && found != NULL) {
+        unscoped_warn(node, certificate, keyspace);
+    }
+    return NULL;
 }
 
 bool passport_has_ended(const struct node *node, const struct stream *stream)

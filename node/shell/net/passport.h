@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 
 #include "node/shell/net/stream.h"
+#include "node/shell/os/log_limit.h"
 #include "trust/identity.h"
 #include "trust/revoked.h"
 
@@ -30,10 +31,12 @@ struct passport {
     /* If the configuration names one; and the one before it, by which handshakes may have begun. */
     struct identity identities[2];
     unsigned current;
-    struct stat identity_file; /* as it was read last */
-    uint64_t looked_ms;        /* Unix time */
-    struct revoked *revoked;   /* NULL: nobody is */
-    struct stat revoked_file;  /* as it was read last */
+    struct stat identity_file;          /* as it was read last */
+    uint64_t looked_ms;                 /* Unix time */
+    struct revoked *revoked;            /* NULL: nobody is */
+    struct stat revoked_file;           /* as it was read last */
+    struct revoked_nodes revoked_nodes; /* of `revoked`, for clients */
+    struct log_limit scope_lines;
 };
 
 /* Reads the files that the configuration names. ERR_CONFIGURATION: out_text (CONFIG_PROBLEM_BYTES)
@@ -56,6 +59,9 @@ bool passport_shows(const struct node *node, const struct stream *stream, const 
 /* Why the other end may not have this role, or a connection at all; NULL: it may. */
 const char *passport_flaw(const struct node *node, const struct stream *stream,
                           enum peer_role role);
+/* Why a client may not use the keyspace of this name, which need not exist; NULL: it may. */
+const char *passport_keyspace_flaw(struct node *node, const struct stream *stream,
+                                   struct slice keyspace);
 /* Whether its certificate has ended since it was shown. Not a node's: those of a cluster end
  * together, and it would fall apart in that second. */
 bool passport_has_ended(const struct node *node, const struct stream *stream);

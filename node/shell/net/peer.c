@@ -266,6 +266,7 @@ static void peer_welcomed(struct peer *peer)
     sm_move(&peer->state, moves, PEER_READY);
     peer->is_asked = true;
     peer->failures = 0;
+    peer->is_too_old = false;
     peer->backoff_ms = PEER_BACKOFF_FIRST_MS;
     stream_handshake_deadline(&peer->stream, 0);
     if (peer->hello_id != 0) {
@@ -327,6 +328,8 @@ static void welcome_handle(struct peer *peer, const struct message *message)
     } else if (!peer->is_stopping) { /* what it has said may have ended this node */
         locator_confirm(&peer->locator, &message->welcome, &peer->stream.tcp);
         peer_welcomed(peer);
+        gossip_keys_offer(node, peer->index);
+        gossiper_keys_learn(node, peer->index, message->welcome.gossip_keys, false);
     }
 }
 

@@ -54,6 +54,7 @@ struct peer {
     bool is_alive;            /* what gossip says */
     bool is_told_tokens;      /* that its tokens are others than ours: once is enough */
     bool is_stopping;
+    bool is_too_old; /* its handshake was rejected for that reason, since it was last READY */
 };
 
 /* Makes peers for all other nodes. */

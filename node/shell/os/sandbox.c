@@ -114,10 +114,10 @@ static void files_allow(int rules, const struct config *config, const char *conf
     path_allow(rules, "/dev/null", READS | LANDLOCK_ACCESS_FS_WRITE_FILE);
     folder_allow(rules, config_path, READS);
     folder_allow(rules, config->identity, READS);
-    folder_allow(rules, config->revoked, READS);
+    folder_allow(rules, config->revoked_path, READS);
     target_allow(rules, config_path);
     target_allow(rules, config->identity);
-    target_allow(rules, config->revoked);
+    target_allow(rules, config->revoked_path);
     if (path_is_s3(config->backup_directory)) {
         const char *keys = *config->backup_s3_credentials != '\0'
                                ? config->backup_s3_credentials

@@ -8,16 +8,6 @@
 
 #define WARNING_PAUSE_MS 60000U
 
-uint8_t checker_kinds(const struct config *config)
-{
-    unsigned kinds = (1U << CHECK_SEND) | (1U << CHECK_EDIT);
-    kinds |= config->send_check_reactions ? 1U << CHECK_REACTION : 0;
-    kinds |= config->send_check_columns ? 1U << CHECK_COLUMN : 0;
-    kinds |= config->send_check_conversations ? 1U << CHECK_CONVERSATION : 0;
-    kinds |= config->send_check_profiles ? 1U << CHECK_PROFILE : 0;
-    return *config->send_check_url == '\0' ? 0 : (uint8_t)kinds;
-}
-
 static struct check_verdict outage_decide(struct node *node, uint64_t check_id, const char *problem)
 {
     const bool allows = node->config->send_check_allows_outage != 0;

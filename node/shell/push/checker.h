@@ -20,8 +20,6 @@ struct checker {
     uint64_t warn_after_ms;
 };
 
-/* For core_config.checks. */
-uint8_t checker_kinds(const struct config *config);
 /* False: no call was made, and the verdict is in `out_verdict`, with a constant text. */
 bool checker_start(struct node *node, const struct check_subject *subject,
                    struct check_verdict *out_verdict);

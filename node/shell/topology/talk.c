@@ -153,6 +153,9 @@ static enum columba_error channel_open(struct talk *talk, bool is_initiator)
         if (flaw != NULL) {
             return talk_fail(talk, ERR_UNTRUSTED, flaw);
         }
+        if (revoked_nodes_include(&talk->revoked, &talk->channel.other)) {
+            return talk_fail(talk, ERR_UNTRUSTED, "the node's certificate was revoked");
+        }
     }
 }
 
@@ -323,6 +326,9 @@ static enum columba_error identity_read(struct talk *talk)
 enum columba_error talk_open(struct talk *talk)
 {
     arena_init(&talk->arena, memory_system(), DECODE_ARENA_MAX_BYTES);
+    if (revoked_nodes_load(&talk->revoked, talk->config->revoked_path) != COLUMBA_OK) {
+        return talk_fail(talk, ERR_CONFIGURATION, "the revocation list (revoked) cannot be read");
+    }
     talk->bytes = malloc(FRAME_HEADER_BYTES + FRAME_PAYLOAD_MAX_BYTES);
     return talk->bytes == NULL ? talk_fail(talk, ERR_NO_MEMORY, error_text(ERR_NO_MEMORY))
                                : identity_read(talk);

@@ -14,6 +14,7 @@
 #include "node/shell/config/config.h"
 #include "proto/message.h"
 #include "trust/channel.h"
+#include "trust/revoked.h"
 
 struct talk {
     /* Set by the caller. */
@@ -28,6 +29,7 @@ struct talk {
     uint64_t request_id;
     bool has_said; /* the error came from the other node */
     struct identity identity;
+    struct revoked_nodes revoked;
     bool has_identity;
     bool is_sealed;
     struct channel channel;

@@ -182,6 +182,35 @@ static void a_document_has_them_all(void **state)
     topology_destroy(topology);
 }
 
+static struct slice document_into(const struct topology *topology, uint8_t *bytes)
+{
+    struct topology_spec spec;
+    struct writer writer = writer_of(bytes, DOCUMENT_MAX_BYTES);
+    assert_int_equal(document_of(topology, &arena, &spec), COLUMBA_OK);
+    assert_true(document_encode(&spec, &writer));
+    return writer_done(&writer);
+}
+
+static void only_one_that_follows_a_drop_is_dated(void **state)
+{
+    (void)state;
+    static uint8_t bytes[DOCUMENT_MAX_BYTES];
+    struct ring_change create = change_of(RING_KEYSPACE_CREATE, "one");
+    const struct ring_change drop = change_of(RING_KEYSPACE_DROP, "one");
+    create.created_ms = 300;
+    struct topology *topology = changed(three_nodes(), &create);
+    assert_int_equal(topology->keyspaces[1].created_ms, 0);
+    assert_int_equal(document_into(topology, bytes).data[0], 5);
+    topology = changed(changed(topology, &drop), &create);
+    const struct slice written = document_into(topology, bytes);
+    assert_int_equal(written.data[0], 6);
+    assert_memory_equal(written.data + written.size - 2, "\xac\x02", 2);
+    struct topology_spec read;
+    assert_int_equal(document_decode(written, &arena, &read), COLUMBA_OK);
+    assert_int_equal(read.others[0].created_ms, 300);
+    topology_destroy(topology);
+}
+
 /* ---- replicas of its own ---- */
 
 static const struct ring_change finish = {.kind = RING_FINISH};
@@ -379,6 +408,7 @@ int main(void)
         cmocka_unit_test(what_cannot_be_is_refused),
         cmocka_unit_test(there_are_64_at_most),
         cmocka_unit_test(a_document_has_them_all),
+        cmocka_unit_test(only_one_that_follows_a_drop_is_dated),
         cmocka_unit_test(each_has_the_replicas_and_quorums_that_it_asks_for),
         cmocka_unit_test(the_clusters_factors_are_of_those_that_have_none),
         cmocka_unit_test(its_own_change_as_the_clusters_do),

@@ -462,7 +462,7 @@ static void a_document_of_another_format_tells_its_version(void **state)
     bytes[0] = DOCUMENT_FORMAT + 1;
     assert_int_equal(document_decode(writer_done(&writer), &arena, &read), ERR_NEWER_FORMAT);
     assert_int_equal(document_version(writer_done(&writer)), 7);
-    bytes[0] = DOCUMENT_FORMAT - 1;
+    bytes[0] = DOCUMENT_FORMAT_MIN - 1;
     assert_int_equal(document_decode(writer_done(&writer), &arena, &read), ERR_OLDER_FORMAT);
     assert_int_equal(document_version(writer_done(&writer)), 7);
     assert_int_equal(document_version(slice_of(bytes, 8)), 0);

@@ -37,7 +37,7 @@ static inline struct identity trust_anybody(const struct identity *cluster)
     return made;
 }
 
-/* One whom `signer` has certified until then (0: for ever), with the key of this number … */
+/* One whom `signer` has certified until then (0: for ever), with the key of this number. */
 static inline struct identity trust_keyed(const struct identity *signer, enum certificate_kind kind,
                                           const char *name, uint64_t expires_ms, uint8_t key)
 {
@@ -52,7 +52,24 @@ static inline struct identity trust_keyed(const struct identity *signer, enum ce
     return made;
 }
 
-/* … or with its usual one. */
+/* A user of this keyspace; empty: of the default one. */
+static inline struct identity trust_user_in(const struct identity *signer, const char *name,
+                                            const char *keyspace, uint64_t expires_ms)
+{
+    const uint8_t seed[CERTIFY_SEED_BYTES] = {8, CERTIFICATE_USER, 2, (uint8_t)name[0]};
+    const struct certify_wish wish = {
+        .kind = CERTIFICATE_USER,
+        .name = slice_of_text(name),
+        .issued_ms = TRUST_ISSUED_MS,
+        .expires_ms = expires_ms,
+        .scope = *keyspace == '\0' ? 0 : certificate_scope(slice_of_text(keyspace))};
+    struct identity made;
+    bool is_made = certify(signer, &wish, seed, &made);
+    COLUMBA_ASSERT(is_made);
+    return made;
+}
+
+/* One whom `signer` has certified, with its usual key. */
 static inline struct identity trust_somebody(const struct identity *signer,
                                              enum certificate_kind kind, const char *name,
                                              uint64_t expires_ms)

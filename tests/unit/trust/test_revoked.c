@@ -196,6 +196,40 @@ static void every_line_counts_by_itself(void **state)
     assert_true(revoked_includes(&revoked, &shown));
 }
 
+static bool is_among(const struct revoked_nodes *nodes, const char *name, uint64_t issued_ms)
+{
+    const struct certificate node = {.kind = CERTIFICATE_NODE,
+                                     .subject =
+                                         certificate_subject(CERTIFICATE_NODE, slice_of_text(name)),
+                                     .issued_ms = issued_ms};
+    return revoked_nodes_include(nodes, &node);
+}
+
+static void a_client_keeps_the_union_of_the_newest_revoked_nodes(void **state)
+{
+    (void)state;
+    static struct revoked_nodes told, known;
+    list_is("node one 50\nuser two 50\nnode one 70\n");
+    revoked_nodes_of(&revoked, &told);
+    assert_int_equal(told.count, 1);
+    revoked_nodes_merge(&known, revoked_nodes_bytes(&told));
+    list_is("node one 10\nnode three 90\n");
+    revoked_nodes_of(&revoked, &told);
+    revoked_nodes_merge(&known, revoked_nodes_bytes(&told));
+    assert_true(is_among(&known, "one", 69) && is_among(&known, "three", 0));
+    assert_false(is_among(&known, "one", 70) || is_among(&known, "two", 0));
+    for (unsigned i = 1; i < REVOKED_NODES_MAX; i++) {
+        char line[32];
+        snprintf(line, sizeof line, "node n%u 80", i);
+        list_is(line);
+        revoked_nodes_of(&revoked, &told);
+        revoked_nodes_merge(&known, revoked_nodes_bytes(&told));
+    }
+    assert_int_equal(known.count, REVOKED_NODES_MAX);
+    assert_true(is_among(&known, "three", 0) && is_among(&known, "n255", 0));
+    assert_false(is_among(&known, "one", 0));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -207,6 +241,7 @@ int main(void)
         cmocka_unit_test(more_lines_than_there_may_be_are_refused),
         cmocka_unit_test(empty_lines_and_short_names_are_taken_but_no_time_that_wraps),
         cmocka_unit_test(every_line_counts_by_itself),
+        cmocka_unit_test(a_client_keeps_the_union_of_the_newest_revoked_nodes),
     };
     return cmocka_run_group_tests(tests, setup, NULL);
 }

@@ -10,9 +10,10 @@
 #define BACKUP_HOSTS_MAX 3u
 /* Clients learn the other nodes from whichever of these responds. */
 #define CONTACTS_MAX 5u
-/* The limits of an identity do not cover the users of a gateway's HTTP API. */
+/* Anybody can become a user of a public chat, so its limits are lower than the defaults. */
 #define PUBLIC_LIMITS                                                                              \
-    ",\n  user_sends_per_s: 10, user_conversations_per_h: 100, user_invitations_per_h: 2000"
+    "limits: {user_sends_per_s: 10, user_conversations_per_h: 100, user_invitations_per_h: "       \
+    "2000}\n"
 
 unsigned init_node_count(const struct init_plan *plan)
 {
@@ -136,11 +137,6 @@ void init_config_print(FILE *out, const struct init_node *node)
             "cluster_name: '%s'\nnode_name: %s\n",
             plan->cluster_name, node->name);
     paths_print(out, node);
-    fputs("# For point-in-time restores. It outlasts two missed hourly backups.\n"
-          "backup_journal: 4h\n"
-          "# An open desktop does not silence the phone.\n"
-          "push_silences: device\n",
-          out);
     callees_print(out, &plan->parts);
     if (plan->node_memory_mib != 0) {
         fprintf(out, "memory_limit: %" PRIu64 "MiB\n", plan->node_memory_mib);
@@ -153,8 +149,7 @@ void init_config_print(FILE *out, const struct init_node *node)
         fprintf(out, "http_listen: '127.0.0.1:%u'\n", plan->port - 1 - node->slot);
     }
     fprintf(out,
-            "limits: {identity_writes_per_s: 200, identity_bytes_per_h: 2GiB%s}\n"
-            "keyspace:\n  replication: {dc1: %u}\n"
+            "%skeyspace:\n  replication: {dc1: %u}\n"
             "# The same on every node. Each host is a rack, so replicas do not share a host.\n"
             "nodes:\n",
             plan->parts.options->public_name != NULL ? PUBLIC_LIMITS : "", plan->replication);

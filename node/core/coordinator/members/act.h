@@ -65,6 +65,7 @@ struct act {
     uint8_t ban;     /* REMOVE: enum ban_change. Lifting one removes nobody */
     struct slice by; /* empty: an administrator of the cluster, who may do everything */
     struct id actor;
+    bool is_users_own; /* the actor has asked for it, and no backend in the actor's name */
     struct call_time call;
     struct act_subject *subjects; /* ascending by user, each once */
     uint32_t subject_count;

@@ -2,6 +2,7 @@
 
 #include <xxhash.h>
 
+#include "node/core/coordinator/members/act.h"
 #include "node/core/coordinator/members/admission.h"
 #include "node/core/machine/answer.h"
 #include "node/core/state.h"
@@ -54,12 +55,18 @@ bool throttle_lets_send(struct core *core, struct op *op)
     return costs_take(core, op, costs, 2);
 }
 
+static bool act_is_counted(const struct core *core, const struct act *act, enum quota_of of)
+{
+    return act->is_users_own || (core->config.quotas_sparing_backends & (1U << of)) == 0;
+}
+
 bool throttle_lets_invite(struct core *core, struct op *op, const struct id *user, uint32_t created,
                           uint32_t invited)
 {
     uint64_t who = key_of(user, core->config.seed);
-    const struct quota_cost costs[] = {{QUOTA_CREATED, who, created},
-                                       {QUOTA_INVITED, who, invited}};
+    const struct quota_cost costs[] = {
+        {QUOTA_CREATED, who, act_is_counted(core, op->act, QUOTA_CREATED) ? created : 0},
+        {QUOTA_INVITED, who, act_is_counted(core, op->act, QUOTA_INVITED) ? invited : 0}};
     return costs_take(core, op, costs, 2);
 }
 

@@ -92,7 +92,6 @@ http://{{ include "columba.name" . }}-relay.{{ .Release.Namespace }}.svc.{{ .Val
 {{- if (.Values.relay).contact }}
 {{- $relay := include "columba.relayUrl" . }}
 {{- $config = merge $config (dict "push_url" (print $relay "/push") "push_recheck_url" (print $relay "/recheck")) }}
-{{- $own = merge $own (dict "push_silences" "device") }}
 {{- end }}
 {{- with (.Values.sendCheck).url }}
 {{- $_ := set $config "send_check_url" . }}

@@ -345,7 +345,7 @@ static void user_connect(struct shell_client *user, const char *name, const char
                          uint64_t until_ms)
 {
     const struct identity signer = trust_cluster(1);
-    const struct identity identity = trust_somebody(&signer, CERTIFICATE_USER, name, until_ms);
+    const struct identity identity = trust_user_in(&signer, name, keyspace, until_ms);
     struct message hello = shell_hello(ROLE_CLIENT, 0);
     hello.hello.keyspace = slice_of_text(keyspace);
     shell_client_open_plainly(user, cluster.nodes[0].port);

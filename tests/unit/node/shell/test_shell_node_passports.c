@@ -417,7 +417,7 @@ static void an_early_welcome_is_into_the_keyspace_that_was_asked_for_and_without
     node_configure("");
     start(0);
     node = keyspace_add();
-    come(&client, CERTIFICATE_USER, "ada", 0);
+    come(&client, CERTIFICATE_OPERATOR, "ada", 0);
     struct connection *connection =
         container_of(node->connections.all.next, struct connection, link);
     UNTIL(connection->stream.channel->is_open);

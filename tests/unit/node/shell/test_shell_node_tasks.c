@@ -552,7 +552,7 @@ static void tasks_of_several_kinds_all_go_on_after_the_nodes_end(void **state)
     assert_like(shown_at(command("tasks list"), "tasks"),
                 "({*kind:backup,*state:done,*kind:backup-verify,*state:done,*kind:verify,*state:"
                 "done,*kind:backup,*");
-    assert_string_equal(names_in("node0"), "lock node.json store ");
+    assert_string_equal(names_in("node0"), "backed-up lock node.json store ");
 }
 
 static void a_backup_to_where_none_may_lie_any_more_fails_and_leaves_nothing(void **state)
@@ -564,7 +564,7 @@ static void a_backup_to_where_none_may_lie_any_more_fails_and_leaves_nothing(voi
     config_of(0)->backup_directory = "";
     start(0);
     assert_like(task_end_wait(), "failed: the node stopped before the task finished*");
-    assert_string_equal(names_in("node0"), "lock node.json store ");
+    assert_string_equal(names_in("node0"), "backed-up lock node.json store ");
 }
 
 static void without_memory_no_task_begins_or_goes_on(void **state)
@@ -662,7 +662,7 @@ static void every_task_works_at_the_longest_paths_and_with_the_longest_name(void
     const char *name = strdupa(printed("%064d", 7));
     unsigned long files, bytes;
     place_deepen();
-    node_begin(printed("audit_log: %s", at("audit")));
+    node_begin(printed("backup_journal: 0\naudit_log: %s", at("audit")));
     assert_string_equal(outcome_of(printed("snapshot create %s", name)), printed("done: %s", name));
     assert_string_equal(names_in(printed("node0/snapshots/%s", name)), "node.json store ");
     folder_put("backups");

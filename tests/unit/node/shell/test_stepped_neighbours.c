@@ -443,7 +443,12 @@ static void the_clusters_key_is_changed_without_a_lost_packet(void **state)
 {
     (void)state;
     setenv("COLUMBA_TEST_SEALED", "1", 1);
-    stepped_cluster(3, 3, "");
+    stepped.listed = 4; /* the nodes use the shared key until all have met */
+    for (unsigned i = 0; i < 3; i++) {
+        stepped_configure(i, "");
+        assert_int_equal(stepped_start(i), COLUMBA_OK);
+    }
+    stepped_pass(2500);
     const struct identity first = trust_cluster(1);
     const struct identity next = trust_next(&first, wall_clock_ms() + 5000);
     identity_write(0, &next, 0);
@@ -466,6 +471,36 @@ static void the_clusters_key_is_changed_without_a_lost_packet(void **state)
     stepped_kill(0);
     assert_int_equal(stepped_start(0), COLUMBA_OK);
     STEPPED_UNTIL(refused_packets(0) > 0)
+}
+
+static bool knows_key_of(unsigned index, unsigned sender)
+{
+    const struct node *from = stepped.nodes[sender].node;
+    return memcmp(stepped.nodes[index].node->gossip_keys.senders[from->self].keys,
+                  gossip_keys_own(from).data, gossip_keys_own(from).size) == 0;
+}
+
+static void a_node_changes_its_own_key_without_a_lost_packet(void **state)
+{
+    (void)state;
+    uint8_t before[NOISE_KEY_BYTES];
+    setenv("COLUMBA_TEST_SEALED", "1", 1);
+    stepped_cluster(3, 3, "");
+    STEPPED_UNTIL(stepped.nodes[0].node->directory.formats.active >= GOSSIP_KEYS_SINCE)
+    stepped_pass(3000);
+    memcpy(before, gossip_keys_own(stepped.nodes[0].node).data, sizeof before);
+    const struct identity signer = trust_cluster(1);
+    identity_write(0, &signer, 0);
+    stepped_pass(5000);
+    assert_int_equal(logged(0, "reloaded"), 1);
+    assert_memory_not_equal(gossip_keys_own(stepped.nodes[0].node).data, before, sizeof before);
+    assert_true(knows_key_of(1, 0) && knows_key_of(2, 0));
+    assert_int_equal(refused_packets(0) + refused_packets(1) + refused_packets(2), 0);
+
+    stepped_kill(1); /* its first packets wait for its new key, so no probe is needed */
+    assert_int_equal(stepped_start(1), COLUMBA_OK);
+    stepped_pass(10);
+    assert_int_equal(gossiper_view_of(stepped.nodes[1].node, stepped.nodes[0].node->self), VIEW_UP);
 }
 
 static void nodes_stay_together_when_their_certificates_end(void **state)
@@ -629,6 +664,7 @@ int test_stepped_neighbours(void)
         STEPPED_TEST(a_node_does_not_start_without_knowing_who_is_revoked),
         STEPPED_TEST(a_node_that_is_revoked_is_left_at_once),
         STEPPED_TEST(the_clusters_key_is_changed_without_a_lost_packet),
+        STEPPED_TEST(a_node_changes_its_own_key_without_a_lost_packet),
         STEPPED_TEST(nodes_stay_together_when_their_certificates_end),
         STEPPED_TEST(no_key_is_left_in_the_memory_of_a_node),
         STEPPED_TEST(any_two_of_three_find_each_other_and_tell_of_each_other),

@@ -714,18 +714,42 @@ static void names_that_begin_alike_are_not_the_same(void **state)
     taken(SMALLEST "join: 127.0.0.2\nreplace: node\n");
 }
 
+static void only_its_own_word_lifts_a_rate_limit(void **state)
+{
+    (void)state;
+    for (const struct option *option = options; option < options + CONFIG_OPTION_COUNT; option++) {
+        char text[OPTION_TEXT_BYTES];
+        const bool is_rate_limit = strstr(option->key, "_per_") != NULL;
+        assert_int_equal(option_may_be_unlimited(option), is_rate_limit);
+        if (!is_rate_limit) {
+            continue;
+        }
+        struct config config = parsed(SMALLEST);
+        if (strncmp(option->key, "limits.identity_", strlen("limits.identity_")) == 0 ||
+            strstr(option->key, "_per_h") != NULL) {
+            assert_int_not_equal(option_number(option, &config), 0);
+        }
+        assert_int_equal(option_set(option, &config, "0"), ERR_CONFIGURATION);
+        assert_int_equal(option_set(option, &config, "unlimited"), COLUMBA_OK);
+        assert_int_equal(option_number(option, &config), 0);
+        option_format(option, &config, text);
+        assert_string_equal(text, "unlimited");
+        config_clear(&config);
+    }
+}
+
 static void values_are_read_as_tools_write_them(void **state)
 {
     (void)state;
-    struct config config = parsed(
-        "node_name: auto\ndata_directory: d\nsend_check_columns: True\ninsecure_listen: yes\n"
-        "audit_members: FALSE\nsandbox: false\nhttp_listen: false\nrack: no\n"
-        "memory_limit: 2Gi\nblock_cache_size: 1.5GiB\nwrite_timeout: 2.5s\n"
-        "drain_timeout: 1m30s\nhints.window: 1h0m0s\nlimits.sessions: 1.5e+06\n"
-        "keyspace.replication: {dc1: 1}\nhints:\nlimits: {requests: 200.0}\n"
-        "join: [db1, 'db2:7412']\npush_command: >\n  relay\n  --quiet\n");
+    struct config config =
+        parsed("node_name: auto\ndata_directory: d\ninsecure_listen: True\n"
+               "audit_members: FALSE\nsandbox: false\nhttp_listen: false\nrack: no\n"
+               "memory_limit: 2Gi\nblock_cache_size: 1.5GiB\nwrite_timeout: 2.5s\n"
+               "drain_timeout: 1m30s\nhints.window: 1h0m0s\nlimits.sessions: 1.5e+06\n"
+               "keyspace.replication: {dc1: 1}\nhints:\nlimits: {requests: 200.0}\n"
+               "join: [db1, 'db2:7412']\npush_command: >\n  relay\n  --quiet\n");
     assert_string_equal(config.node_name, "auto");
-    assert_true(config.send_check_columns && config.insecure_listen && !config.audit_members);
+    assert_true(config.insecure_listen && !config.audit_members);
     assert_int_equal(config.sandbox, SANDBOX_OFF);
     assert_string_equal(config.http_listen, "off");
     assert_string_equal(config.rack, "no");
@@ -798,6 +822,7 @@ int main(void)
         cmocka_unit_test(every_option_is_printed_with_what_it_is_for_and_every_section_once),
         cmocka_unit_test(mistakes_far_down_and_the_last_of_many_nodes_are_found),
         cmocka_unit_test(names_that_begin_alike_are_not_the_same),
+        cmocka_unit_test(only_its_own_word_lifts_a_rate_limit),
         cmocka_unit_test(values_are_read_as_tools_write_them),
         cmocka_unit_test(a_doubtful_quantity_is_rejected),
         cmocka_unit_test(text_that_yaml_reads_as_another_type_is_printed_in_quotes),

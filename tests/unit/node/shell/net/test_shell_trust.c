@@ -621,6 +621,51 @@ static void a_contact_that_dies_does_not_end_a_join(void **state)
     }
 }
 
+/* Whether node 0 refuses a packet in node 1's name under this key. */
+static bool gossip_is_refused(const uint8_t *key)
+{
+    static struct datagrams forger;
+    const uint8_t random[DATAGRAM_RANDOM_BYTES] = {0};
+    const struct id host = id_of_name(ID_HOST, slice_of_text("node1"));
+    const uint16_t port = cluster.nodes[0].port;
+    const struct sockaddr_in to = {
+        .sin_family = AF_INET, .sin_port = htons(port), .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    uint8_t sealed[1 + DATAGRAM_OVERHEAD_BYTES];
+    datagrams_init(&forger, key, &host, wall_clock_ms(), random);
+    datagram_seal(&forger, slice_of_text("x"), sealed);
+    const uint64_t received = shell_counter(port, "gossip_received");
+    const uint64_t refused = shell_counter(port, "gossip_refused");
+    const int udp = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    assert_int_equal(sendto(udp, sealed, sizeof sealed, 0, (const struct sockaddr *)&to, sizeof to),
+                     sizeof sealed);
+    close(udp);
+    SHELL_UNTIL(shell_counter(port, "gossip_received") > received);
+    return shell_counter(port, "gossip_refused") > refused;
+}
+
+static bool format_is_current(void)
+{
+    struct shell_client client;
+    shell_client_open(&client, cluster.nodes[0].port);
+    const uint32_t protocol = greet(&client, ROLE_CLIENT, 0).welcome.protocol;
+    shell_client_close(&client);
+    return FORMAT_OF_PROTOCOL(protocol) >= GOSSIP_KEYS_SINCE;
+}
+
+/* The key in a node's identity is all that a removed node keeps. */
+static void the_shared_gossip_key_ends_when_all_nodes_have_met(void **state)
+{
+    (void)state;
+    const struct identity removed = sealed_node("node7");
+    shell_cluster_stop(&cluster);
+    shell_cluster_start_first(&cluster, 2, 1, "");
+    assert_false(gossip_is_refused(removed.gossip));
+    shell_node_start(&cluster.nodes[1]);
+    SHELL_UNTIL(format_is_current());
+    shell_node_stop(&cluster.nodes[1]);
+    SHELL_UNTIL(gossip_is_refused(removed.gossip));
+}
+
 int main(int argc, char **argv)
 {
     if (argc > 1 && strcmp(argv[1], "--update") == 0) {
@@ -650,6 +695,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(a_shared_key_lasts_until_another_unlinks_its_last_device),
         cmocka_unit_test(the_clusters_key_is_changed_while_nodes_run),
         cmocka_unit_test(who_is_in_by_the_old_key_goes_when_its_time_is_over),
+        cmocka_unit_test(the_shared_gossip_key_ends_when_all_nodes_have_met),
     };
     setenv("COLUMBA_TEST_SEALED", "1", 1);
     if (sodium_init() < 0) {

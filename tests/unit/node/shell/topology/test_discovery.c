@@ -101,6 +101,7 @@ static void configure(void)
     config = (struct config){.cluster_name = "test",
                              .node_name = "a",
                              .identity = "",
+                             .revoked_path = "",
                              .join = script.join != NULL ? script.join : "",
                              .bootstrap = BOOTSTRAP_AUTO,
                              .listen_address = {.host = "127.0.0.1"},
