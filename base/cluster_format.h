@@ -30,5 +30,7 @@
 #define KEYSPACE_CREATED_SINCE 24u
 /* Each node seals its gossip with a key of its own. */
 #define GOSSIP_KEYS_SINCE 24u
+/* A conversation's row says which call created it. */
+#define CREATION_ID_SINCE 24u
 
 #endif

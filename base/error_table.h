@@ -62,6 +62,7 @@
     X(TOO_LATE,             49, 0, "a newer message or call came first, so this one was not stored")  \
     X(SUSPENDED,            50, 0, "the user is suspended; a backend can lift the suspension")     \
     X(REJECTED,             51, 0, "the application's backend rejected the message")               \
+    X(ALREADY_EXISTS,       55, 0, "a conversation with this name already exists")                  \
     X(NO_MEMORY,            60, 1, "out of memory")                                                   \
     X(WRONG_KEY,            61, 0, "the key does not decrypt this message, or the message was altered") \
     X(IO,                   62, 0, "an input or output operation failed")                             \

@@ -38,7 +38,8 @@ static bool page_add(const struct workload *workload, const struct members *memb
     const struct columba_conversation_new page = {.name = name,
                                                   .members = members->pointers,
                                                   .member_count = count,
-                                                  .kind = COLUMBA_KIND_BROADCAST};
+                                                  .kind = COLUMBA_KIND_BROADCAST,
+                                                  .may_join = true};
     struct columba_future *future = columba_conversation_create(
         workload->client, &page, &(struct columba_call){.timeout_ms = 120000});
     bool is_good = is_done(workload, future, "creating the channel");

@@ -131,7 +131,8 @@ static struct columba_future *create(const struct workload *workload, uint32_t c
     const struct columba_conversation_new wanted = {.name = name.text,
                                                     .members = members,
                                                     .member_count = count,
-                                                    .created_at_ms = HISTORY_BEGIN_MS};
+                                                    .created_at_ms = HISTORY_BEGIN_MS,
+                                                    .may_join = true};
     return columba_conversation_create(workload->client, &wanted, NULL);
 }
 

@@ -81,7 +81,7 @@ static void fill(struct columba_client *client, uint64_t count)
 {
     const char *members[] = {USER, "bob"};
     const struct columba_conversation_new conversation = {
-        .name = CONVERSATION, .members = members, .member_count = 2};
+        .name = CONVERSATION, .members = members, .member_count = 2, .may_join = true};
     columba_future_destroy(awaited(columba_conversation_create(client, &conversation, NULL)));
     for (uint64_t first = 0; first < LIVE + count; first += BATCH) {
         batch_store(client, first, LIVE + count);

@@ -114,7 +114,7 @@ void fleet_conversation(struct fleet *fleet, const char *name, const char *kind,
             members[i] = names[i].text;
         }
         const struct columba_conversation_new made = {
-            .name = name, .members = members, .member_count = count};
+            .name = name, .members = members, .member_count = count, .may_join = true};
         fleet_finish(fleet, columba_conversation_create(fleet->clients.each[0], &made, NULL),
                      "creating a conversation");
     }

@@ -38,7 +38,7 @@ static bool page_make(struct tool *tool)
     static const char body[BODY_BYTES];
     const char *const members[] = {SENDER};
     const struct columba_conversation_new create = {
-        .name = CONVERSATION, .members = members, .member_count = 1};
+        .name = CONVERSATION, .members = members, .member_count = 1, .may_join = true};
     struct columba_future *future = columba_conversation_create(tool->client, &create, NULL);
     bool is_good = tool_wait(tool, future, "creating a conversation");
     columba_future_destroy(future);

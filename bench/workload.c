@@ -126,6 +126,7 @@ static struct columba_future *create(const struct workload *workload, uint32_t n
     return columba_conversation_create(
         workload->client,
         &(struct columba_conversation_new){.name = name,
+                                           .may_join = true,
                                            .members = members,
                                            .member_count =
                                                workload->members + (workload->has_reader ? 1 : 0)},

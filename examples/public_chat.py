@@ -120,7 +120,8 @@ async def hook(request: web.Request) -> web.Response:
 
 async def create_channels(_: web.Application) -> None:
     for channel in OPEN_CHANNELS:
-        await call("ChatService/CreateConversation", conversation=channel,
+        # Joining is for restarts: the first start comes before any user can take the name.
+        await call("ChatService/CreateConversation", conversation=channel, join=True,
                    members=sorted(MODERATORS), kind="CONVERSATION_KIND_GROUP")
         # A separate call, because the channel may exist without the setting.
         await call("ChatService/UpdateConversation", conversation=channel,

@@ -269,6 +269,13 @@ struct message_member {
 };
 #define MEMBER_FIELDS(F) F(BYTES, name)
 
+/* What a creation does if another creation has taken its name. */
+enum if_exists {
+    IF_EXISTS_UNSAID = 0, /* as protocol 21 has it: it joins only what its own creator made */
+    IF_EXISTS_FAIL = 1,
+    IF_EXISTS_JOIN = 2,
+};
+
 struct message_conversation_create {
     struct slice name;
     uint32_t kind;          /* 0: by the number of members */
@@ -281,7 +288,8 @@ struct message_conversation_create {
     struct slice avatar;
     struct slice fields; /* base/details.h */
     uint32_t encryption; /* proto/encryption.h */
-    uint64_t called;     /* request.h */
+    uint64_t called;     /* request.h; it also identifies the creation's retries */
+    uint32_t if_exists;  /* enum if_exists */
 };
 #define CONVERSATION_CREATE_FIELDS(F)                                                              \
     F(BYTES, name)                                                                                 \
@@ -289,7 +297,9 @@ struct message_conversation_create {
     F(U64, created_at_ms)                                                                          \
     F(ROWS, members, member_count, WRITE_MAX_ROWS, member, Member)                                 \
     F(U32, consistency)                                                                            \
-    F(BYTES, by) F(BYTES, title) F(BYTES, avatar) F(BYTES, fields) F(U32, encryption) F(U64, called)
+    F(BYTES, by)                                                                                   \
+    F(BYTES, title)                                                                                \
+    F(BYTES, avatar) F(BYTES, fields) F(U32, encryption) F(U64, called) F(U32, if_exists)
 
 /* Kinds of MEMBERS_CHANGE besides those of enum act_kind. */
 enum ban_change { BAN_UNCHANGED = 0, BAN_SET = 5, BAN_LIFT = 6 };

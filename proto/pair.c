@@ -3,6 +3,7 @@
 #include <sodium.h>
 
 #include "base/assert.h"
+#include "base/bytes.h"
 #include "base/cursor.h"
 #include "base/id.h"
 
@@ -15,15 +16,17 @@ static bool is_plain(struct slice name)
 }
 
 /* The hash of both ids, as of a name. */
-static void hash_write(struct slice a, struct slice b, struct writer *writer)
+static void hash_write(struct slice a, struct slice b, uint32_t generation, struct writer *writer)
 {
     char digits[2 * ID_BYTES + 1];
-    uint8_t both[2 * ID_BYTES];
+    uint8_t both[(2 * ID_BYTES) + sizeof generation];
     struct id first = id_of_name(ID_USER, a);
     struct id second = id_of_name(ID_USER, b);
     memcpy(both, first.bytes, ID_BYTES);
     memcpy(both + ID_BYTES, second.bytes, ID_BYTES);
-    struct id hash = id_of_name(ID_CONVERSATION, slice_of(both, sizeof both));
+    bytes_put_u32_be(both + sizeof both - sizeof generation, generation);
+    const size_t size = sizeof both - (generation == 0 ? sizeof generation : 0);
+    struct id hash = id_of_name(ID_CONVERSATION, slice_of(both, size));
     writer_u8(writer, '#');
     writer_bytes(writer,
                  slice_of_text(sodium_bin2hex(digits, sizeof digits, hash.bytes, ID_BYTES)));
@@ -31,22 +34,39 @@ static void hash_write(struct slice a, struct slice b, struct writer *writer)
 
 size_t pair_name(struct slice a, struct slice b, uint8_t out_name[NAME_MAX_BYTES])
 {
-    COLUMBA_ASSERT(!slice_equal(a, b));
+    return pair_generation_name(a, b, 0, out_name);
+}
+
+size_t pair_generation_name(struct slice a, struct slice b, uint32_t generation,
+                            uint8_t out_name[NAME_MAX_BYTES])
+{
+    COLUMBA_ASSERT(!slice_equal(a, b) && generation < PAIR_GENERATIONS_MAX);
     bool is_ordered = slice_compare(a, b) < 0;
     struct slice first = is_ordered ? a : b;
     struct slice second = is_ordered ? b : a;
     struct writer writer = writer_of(out_name, NAME_MAX_BYTES);
     writer_bytes(&writer, slice_of(prefix, PREFIX_BYTES));
-    if (is_plain(first) && is_plain(second) &&
+    if (generation == 0 && is_plain(first) && is_plain(second) &&
         PREFIX_BYTES + first.size + 1 + second.size <= NAME_MAX_BYTES) {
         writer_bytes(&writer, first);
         writer_u8(&writer, ',');
         writer_bytes(&writer, second);
     } else {
-        hash_write(first, second, &writer);
+        hash_write(first, second, generation, &writer);
     }
     COLUMBA_ASSERT(!writer.failed);
     return writer_done(&writer).size;
+}
+
+uint32_t pair_generation_of(struct slice a, struct slice b, struct slice name)
+{
+    uint8_t bytes[NAME_MAX_BYTES];
+    uint32_t generation = 0;
+    while (generation < PAIR_GENERATIONS_MAX &&
+           !slice_equal(name, slice_of(bytes, pair_generation_name(a, b, generation, bytes)))) {
+        generation++;
+    }
+    return generation;
 }
 
 bool pair_is_named(struct slice conversation)

@@ -93,7 +93,8 @@ static void name_resolve(struct bridge_call *call, const char *method, struct in
     if (store == NULL || !field->is_set || !store_name_of_id(store, field->text, name)) {
         return;
     }
-    if (strcmp(method, "createConversation") == 0) {
+    if (strcmp(method, "createConversation") == 0 ||
+        strcmp(method, "createOrJoinConversation") == 0) {
         /* Or a message for the new conversation would go to the other one. */
         store_name_reserve(store, field->text);
     } else if (arena_copy(&call->input.arena, slice_of(name, strlen(name) + 1), &copy) == 0) {

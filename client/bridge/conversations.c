@@ -120,9 +120,10 @@ static void report_file(struct bridge_call *call, const struct input *input)
     bridge_await(call, future, NULL);
 }
 
-static void conversation_create(struct bridge_call *call, const struct input *input)
+static struct columba_conversation_new creation_of(struct bridge_call *call,
+                                                   const struct input *input)
 {
-    const struct columba_conversation_new create = {
+    return (struct columba_conversation_new){
         .by = call->bridge->user,
         .name = input->conversation.text,
         .title = input->title.text,
@@ -131,9 +132,40 @@ static void conversation_create(struct bridge_call *call, const struct input *in
         .encryption = setting_parse(call, "encryption", input->encryption.text, encryption_names),
         .members = input->members.names,
         .member_count = input->members.count};
+}
+
+static void name_render(struct bridge_call *call, const struct input *input)
+{
+    (void)input;
+    output_text(&call->result, "conversation", columba_future_conversation_name(call->future));
+}
+
+static void creation_submit(struct bridge_call *call, const struct columba_conversation_new *create)
+{
     if (call->error.code == COLUMBA_ERROR_OK) {
-        bridge_await(call, columba_conversation_create(call->bridge->client, &create, NULL), NULL);
+        bridge_await(call, columba_conversation_create(call->bridge->client, create, NULL),
+                     create->may_join || create->generates_name ? name_render : NULL);
     }
+}
+
+static void conversation_create(struct bridge_call *call, const struct input *input)
+{
+    const struct columba_conversation_new create = creation_of(call, input);
+    creation_submit(call, &create);
+}
+
+static void conversation_create_or_join(struct bridge_call *call, const struct input *input)
+{
+    struct columba_conversation_new create = creation_of(call, input);
+    create.may_join = true;
+    creation_submit(call, &create);
+}
+
+static void conversation_create_unnamed(struct bridge_call *call, const struct input *input)
+{
+    struct columba_conversation_new create = creation_of(call, input);
+    create.generates_name = true;
+    creation_submit(call, &create);
 }
 
 static struct columba_future *members_request(const struct bridge_call *call,
@@ -294,6 +326,8 @@ static void receipts_list(struct bridge_call *call, const struct input *input)
 
 const struct bridge_method bridge_conversations[] = {
     {"createConversation", "conversation members", conversation_create},
+    {"createOrJoinConversation", "conversation members", conversation_create_or_join},
+    {"createUnnamedConversation", "members", conversation_create_unnamed},
     {"updateConversation", "conversation", conversation_update},
     {"settings", "conversation", settings_get},
     {"pin", "conversation id", message_pin},

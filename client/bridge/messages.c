@@ -1,5 +1,6 @@
 /* Methods that write to the device store, which passes the change on when it can. */
 #include "client/bridge/internal.h"
+#include "client/store/names.h"
 
 static uint8_t type_of(const char *media_url)
 {
@@ -25,6 +26,9 @@ static void direct_name_render(struct bridge_call *call, const char *other)
 {
     char name[COLUMBA_NAME_MAX_BYTES + 1];
     if (columba_direct_name(call->bridge->user, other, name)) {
+        if (call->bridge->store != NULL) {
+            store_direct_name(call->bridge->store, other, name);
+        }
         output_text(&call->result, "conversation", name);
     } else {
         bridge_fail(call, ERR_INVALID, "a direct conversation needs the name of another user");

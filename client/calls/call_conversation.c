@@ -1,10 +1,13 @@
+#include <sodium.h>
 #include <string.h>
 
+#include "base/bytes.h"
 #include "base/sort.h"
 #include "client/calls/details.h"
 #include "client/calls/members_only.h"
 #include "client/runtime/library.h"
 #include "proto/act.h"
+#include "proto/pair.h"
 
 /* --- create ---------------------------------------------------------------------------------- */
 
@@ -27,6 +30,7 @@ struct create_state {
     size_t member_count;
     size_t people; /* that are named, who makes it among them: each once */
     size_t member_next;
+    bool may_join;
 };
 
 static int user_compare(const void *a, const void *b)
@@ -85,30 +89,72 @@ static void create_next(struct columba_future *future)
     struct create_state *state = future->state;
     struct part *part = &future->first;
     uint32_t count = create_chunk(state);
+    /* After the first request, the conversation that exists is this call's. */
+    const bool joins = state->may_join || state->member_next > 0;
     part->request = (struct client_request){.node = CLIENT_NODE_ANY};
-    part->request.message =
-        (struct message){.type = MESSAGE_CONVERSATION_CREATE,
-                         .conversation_create = {.name = state->name,
-                                                 .kind = create_kind(future->client, state),
-                                                 .created_at_ms = state->created_at_ms,
-                                                 .members = state->members + state->member_next,
-                                                 .member_count = count,
-                                                 .consistency = future->consistency,
-                                                 .title = state->title,
-                                                 .avatar = state->avatar,
-                                                 .fields = state->fields,
-                                                 .encryption = state->encryption,
-                                                 .by = state->by}};
+    part->request.message = (struct message){
+        .type = MESSAGE_CONVERSATION_CREATE,
+        .conversation_create = {.name = state->name,
+                                .kind = create_kind(future->client, state),
+                                .created_at_ms = state->created_at_ms,
+                                .members = state->members + state->member_next,
+                                .member_count = count,
+                                .consistency = future->consistency,
+                                .title = state->title,
+                                .avatar = state->avatar,
+                                .fields = state->fields,
+                                .encryption = state->encryption,
+                                .by = state->by,
+                                .if_exists = joins ? IF_EXISTS_JOIN : IF_EXISTS_FAIL}};
     state->member_next += count;
     call_route(part, PARTITION_CONVERSATION, &state->id);
     call_submit(future, part);
+}
+
+/* False, and the future is refused. */
+static bool create_name_set(struct columba_future *future, struct create_state *state,
+                            struct slice name)
+{
+    future->conversation_name = call_copy(future, name);
+    state->name = slice_of(future->conversation_name, name.size);
+    state->id = id_of_name(ID_CONVERSATION, name);
+    return future->conversation_name != NULL;
+}
+
+/* The name that follows that of an erased direct conversation. 0: there is none. */
+static size_t successor_name(const struct create_state *state, uint8_t out_name[NAME_MAX_BYTES])
+{
+    const bool is_import = state->created_at_ms != 0 && state->by.size == 0;
+    if (!pair_is_named(state->name) || is_import || state->member_count == 0) {
+        return 0;
+    }
+    const struct slice first = state->members[0].name;
+    struct slice second = state->by;
+    for (size_t i = 1; i < state->member_count; i++) {
+        second = slice_equal(state->members[i].name, first) ? second : state->members[i].name;
+    }
+    if (slice_equal(first, second)) {
+        return 0;
+    }
+    const uint32_t next = pair_generation_of(first, second, state->name) + 1;
+    return next < PAIR_GENERATIONS_MAX ? pair_generation_name(first, second, next, out_name) : 0;
 }
 
 static void create_done(struct part *part, const struct message *answer)
 {
     (void)answer;
     struct columba_future *future = part->future;
-    const struct create_state *state = future->state;
+    struct create_state *state = future->state;
+    uint8_t name[NAME_MAX_BYTES];
+    const size_t size =
+        part->request.error.code == ERR_UNKNOWN_CONVERSATION ? successor_name(state, name) : 0;
+    if (size > 0) {
+        state->member_next = 0;
+        if (create_name_set(future, state, slice_of(name, size))) {
+            create_next(future);
+        }
+        return;
+    }
     if (!call_part_ok(part)) {
         return;
     }
@@ -130,16 +176,53 @@ static void create_connected(struct part *part, const struct message *answer)
     }
 }
 
+static void hash_add(crypto_generichash_state *hash, struct slice text)
+{
+    crypto_generichash_update(hash, text.data, text.size);
+    crypto_generichash_update(hash, (const uint8_t *)"", 1);
+}
+
+/* A caller's retry has the same time and arguments, and must get the same name. */
+static struct slice name_generate(const struct columba_future *future,
+                                  const struct create_state *state,
+                                  char out_name[(2 * ID_BYTES) + 1])
+{
+    uint8_t bytes[ID_BYTES];
+    if (future->made_at_ms == 0) {
+        randombytes_buf(bytes, sizeof(bytes));
+    } else {
+        crypto_generichash_state hash;
+        crypto_generichash_init(&hash, NULL, 0, sizeof(bytes));
+        bytes_put_u64_be(bytes, future->made_at_ms);
+        crypto_generichash_update(&hash, bytes, sizeof(future->made_at_ms));
+        hash_add(&hash, state->by);
+        hash_add(&hash, state->title);
+        hash_add(&hash, state->avatar);
+        for (size_t i = 0; i < state->member_count; i++) {
+            hash_add(&hash, state->members[i].name);
+        }
+        hash_add(&hash, state->fields);
+        crypto_generichash_final(&hash, bytes, sizeof(bytes));
+    }
+    return slice_of_text(sodium_bin2hex(out_name, (2 * ID_BYTES) + 1, bytes, sizeof(bytes)));
+}
+
 static void create_submit(struct columba_future *future,
                           const struct columba_conversation_new *create)
 {
     struct create_state *state = arena_allocate_zero(&future->arena, sizeof(*state));
-    struct slice name;
+    struct slice name = {0};
+    char generated[(2 * ID_BYTES) + 1];
     if (state == NULL) {
         future_refuse(future, ERR_NO_MEMORY, "%s", error_text(ERR_NO_MEMORY));
         return;
     }
-    if (!call_name(future, "conversation", create->name, &name) ||
+    if (create->generates_name && (create->name != NULL || create->may_join)) {
+        future_refuse(future, ERR_INVALID,
+                      "a generated name is a new one: give no name, and do not ask to join");
+        return;
+    }
+    if ((!create->generates_name && !call_name(future, "conversation", create->name, &name)) ||
         !call_time(future, create->created_at_ms) ||
         !call_encryption_check(future, create->encryption)) {
         return;
@@ -148,8 +231,7 @@ static void create_submit(struct columba_future *future,
         future_refuse(future, ERR_INVALID, "unknown conversation kind %d", (int)create->kind);
         return;
     }
-    const void *copy = call_copy(future, name);
-    if (copy == NULL || !call_user(future, "creator", create->by, &state->by) ||
+    if (!call_user(future, "creator", create->by, &state->by) ||
         !call_title(future, "title", create->title, &state->title) ||
         !call_avatar(future, create->avatar, &state->avatar) ||
         !call_fields(future, create->fields, &state->fields) ||
@@ -157,8 +239,11 @@ static void create_submit(struct columba_future *future,
         return;
     }
     state->member_count = create->member_count;
-    state->name = slice_of(copy, name.size);
-    state->id = id_of_name(ID_CONVERSATION, state->name);
+    if (!create_name_set(future, state,
+                         create->generates_name ? name_generate(future, state, generated) : name)) {
+        return;
+    }
+    state->may_join = create->may_join;
     state->encryption = (uint32_t)create->encryption;
     state->kind = (uint32_t)create->kind;
     state->created_at_ms = create->created_at_ms;
@@ -189,6 +274,13 @@ struct columba_future *columba_conversation_create(struct columba_client *client
         create_submit(future, &own);
     }
     return call_end(future);
+}
+
+const char *columba_future_conversation_name(const struct columba_future *future)
+{
+    const bool has_succeeded =
+        future != NULL && future->is_done && future->error.code == COLUMBA_ERROR_OK;
+    return has_succeeded ? future->conversation_name : NULL;
 }
 
 /* --- get ------------------------------------------------------------------------------------- */

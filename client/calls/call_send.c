@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "client/runtime/library.h"
 #include "proto/content.h"
+#include "proto/pair.h"
 
 _Static_assert(COLUMBA_TYPE_SECURE == CONTENT_TYPE_END_TO_END, "nodes recognise this type");
 
@@ -54,7 +55,8 @@ struct direct_state {
     char name[COLUMBA_NAME_MAX_BYTES + 1];
     struct slice from;
     struct message_member other;
-    bool is_made; /* it was asked to be */
+    uint32_t generation; /* of the name (proto/pair.h) */
+    bool is_made;        /* it was asked to be */
 };
 
 struct sending {
@@ -129,6 +131,22 @@ static void unsent_submit(struct columba_future *future)
     plain_submit(future, 0);
 }
 
+/* The direct conversation was erased, so the message goes to its successor. */
+static void direct_advance(struct columba_future *future)
+{
+    struct sending *sending = future->state;
+    struct direct_state *direct = sending->direct;
+    direct->generation++;
+    direct->is_made = false;
+    const size_t size = pair_generation_name(direct->from, direct->other.name, direct->generation,
+                                             (uint8_t *)direct->name);
+    direct->name[size] = '\0';
+    sending->send.conversation = id_of_name(ID_CONVERSATION, slice_of(direct->name, size));
+    if (call_may_be_plain(future, direct->from, &sending->send.conversation)) {
+        plain_submit(future, 0);
+    }
+}
+
 static void sending_done(struct part *part, const struct message *answer)
 {
     struct columba_future *future = part->future;
@@ -144,6 +162,9 @@ static void sending_done(struct part *part, const struct message *answer)
         sending->moves++;
         sending->send.move_after_ms = send_move_after_ms(sending->move_after_ms, sending->moves);
         plain_submit(future, part->request.error.moved_to_ms);
+    } else if (error == ERR_NOT_A_MEMBER && direct != NULL && sending->plain.size > 0 &&
+               direct->generation + 1 < PAIR_GENERATIONS_MAX) {
+        direct_advance(future);
     } else if (error == ERR_UNKNOWN_CONVERSATION && direct != NULL && !direct->is_made) {
         direct->is_made = true;
         conversation_ask(
@@ -188,6 +209,8 @@ static bool direct_begin(struct columba_future *future, const struct columba_mes
         return false;
     }
     state->is_made = false;
+    state->generation = 0;
+    future->conversation_name = state->name;
     if (!send_direct_name(future, send, state->name) ||
         !call_user(future, "sender", send->from, &state->from) ||
         !call_user(future, "user", send->to_user, &state->other.name)) {
@@ -242,7 +265,8 @@ static void send_submit(struct columba_future *future, const struct columba_mess
         }
         future->message = id_out(&sending.send.message);
     }
-    if (has_id && sending.move_after_ms == 0) {
+    const bool may_advance = direct != NULL && send->type != COLUMBA_TYPE_SECURE;
+    if (has_id && sending.move_after_ms == 0 && !may_advance) {
         content.message = sending.send.message;
         if (call_content_encode(future, &content, &sending.send.content) &&
             (direct == NULL || sending_begin(future, &sending) != NULL)) {

@@ -120,7 +120,7 @@ extern "C" {
 /* An import call: for each message its body, sender and media URL, and 160 bytes (with an envelope
  * 1,280), together at most this. */
 #define COLUMBA_IMPORT_MAX_BYTES 786432
-/* Members given to one columba_conversation_create; repeat it for more. */
+/* Members given to one columba_conversation_create; columba_members_add adds more. */
 #define COLUMBA_MEMBERS_MAX 100000
 #define COLUMBA_KEY_BYTES 32
 #define COLUMBA_REACTION_MAX_BYTES 64
@@ -643,21 +643,29 @@ struct columba_conversation_new {
     /* The user who makes it: a member too, and its owner. Members are told of it. NULL: an
      * administrator or an import; the first member is the owner, and the first message tells. */
     const char *by;
-    /* As in columba_conversation_change; ignored if the conversation exists. */
+    /* As in columba_conversation_change; ignored when joining. */
     const char *title;
     const char *avatar;
     const struct columba_attribute *fields;
-    enum columba_encryption encryption; /* NOT_ALLOWED if it exists with another setting */
+    enum columba_encryption encryption; /* NOT_ALLOWED when joining one with another setting */
+    /* If the name exists, add the missing members to that conversation, whoever owns it. */
+    bool may_join;
+    bool generates_name; /* `name` is NULL; see columba_future_conversation_name */
 };
 
-/* Creates a conversation. One that exists gets the members it lacks (as columba_members_add);
- * nobody is removed. With created_at_ms and without `by` it is an import: who has left, or was
- * removed, stays out. A direct one with a third member is a group. Done when all members are in;
- * broken off, it may be repeated. INVALID, TOO_LARGE, NOT_A_MEMBER (it exists, and `by` is not in
- * it). */
+/* Creates a conversation. A name that exists fails with ALREADY_EXISTS, unless the call is a retry
+ * with the same `made_at_ms` and members, `may_join` is set, or it is a columba_direct_name. With
+ * created_at_ms and without `by` it is an import: who has left, or was removed, stays out. A direct
+ * one with a third member is a group. Done when all members are in. INVALID, TOO_LARGE,
+ * NOT_A_MEMBER (`by` is not in the one to join). */
 COLUMBA_API struct columba_future *columba_conversation_create(
     struct columba_client *client, const struct columba_conversation_new *create,
     const struct columba_call *call);
+
+/* The conversation that columba_conversation_create or a send to a user has used. After an erasure,
+ * two users' direct conversation has another name than columba_direct_name. NULL: the future is of
+ * another call, or has not succeeded. */
+COLUMBA_API const char *columba_future_conversation_name(const struct columba_future *future);
 
 /* Since when somebody who is added reads. */
 enum columba_history_from { COLUMBA_HISTORY_FROM_START = 1, COLUMBA_HISTORY_FROM_JOINING = 2 };

@@ -168,8 +168,9 @@ struct columba_future {
         struct id conversation;
     } plain;
 
-    char *secret;     /* in the arena, and wiped with the future */
-    char *public_key; /* in the arena */
+    char *secret;                  /* in the arena, and wiped with the future */
+    char *public_key;              /* in the arena */
+    const char *conversation_name; /* in the arena: columba_future_conversation_name */
     struct columba_id message;
     uint64_t stamp;       /* of a row that is written */
     uint32_t restamps;    /* how often that write may still get a new one */

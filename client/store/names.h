@@ -9,5 +9,9 @@ bool store_name_of_id(struct columba_store *store, const char *text,
                       char out_name[COLUMBA_NAME_MAX_BYTES + 1]);
 /* From now on, `text` counts as the name of a conversation. */
 void store_name_reserve(struct columba_store *store, const char *text);
+/* `name` is the columba_direct_name with that other user. Replaces it by its newest successor that
+ * the store knows (proto/pair.h). */
+void store_direct_name(struct columba_store *store, const char *other,
+                       char name[COLUMBA_NAME_MAX_BYTES + 1]);
 
 #endif

@@ -61,6 +61,7 @@ static enum status_code code_of(const struct columba_error_info *error)
     case COLUMBA_ERROR_CONFIGURATION:
         return STATUS_FAILED_PRECONDITION;
     case COLUMBA_ERROR_ID_CONFLICT:
+    case COLUMBA_ERROR_ALREADY_EXISTS:
         return STATUS_ALREADY_EXISTS;
     case COLUMBA_ERROR_RATE_LIMITED:
         return STATUS_RESOURCE_EXHAUSTED;

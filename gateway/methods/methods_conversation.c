@@ -9,7 +9,10 @@ static struct columba_future *create_start(struct call *call, const void *input)
     const Columba__V1__CreateConversationRequest *request = input;
     const struct columba_conversation_new create = {
         .by = call->options.call.as_user,
-        .name = request->conversation,
+        .name =
+            request->generate_name ? input_optional(request->conversation) : request->conversation,
+        .generates_name = request->generate_name,
+        .may_join = request->join,
         .members = input_names(request->members, request->n_members),
         .member_count = request->n_members,
         .kind = (enum columba_kind)request->kind,
@@ -21,6 +24,12 @@ static struct columba_future *create_start(struct call *call, const void *input)
     return input_is_valid(call)
                ? columba_conversation_create(call->client, &create, &call->options.call)
                : NULL;
+}
+
+static void create_fill(struct call *call, void *output)
+{
+    Columba__V1__CreateConversationResponse *response = output;
+    response->conversation = output_text(call, columba_future_conversation_name(call->future));
 }
 
 static struct columba_future *get_start(struct call *call, const void *input)
@@ -198,7 +207,10 @@ static void bans_fill(struct call *call, void *output)
 }
 
 const struct method conversation_methods[] = {
-    {.name = "CreateConversation", .repeat = REPEAT_CALL_TIME, .start = create_start},
+    {.name = "CreateConversation",
+     .repeat = REPEAT_CALL_TIME,
+     .start = create_start,
+     .fill = create_fill},
     {.name = "GetConversation", .repeat = REPEAT_READ, .start = get_start, .fill = get_fill},
     {.name = "GetConversations", .repeat = REPEAT_READ, .start = batch_start, .fill = batch_fill},
     {.name = "UpdateConversation", .repeat = REPEAT_CALL_TIME, .start = update_start},

@@ -26,7 +26,6 @@ static void recipient_read(struct call *call, const Columba__V1__SendRequest *re
         snprintf(call->conversation, sizeof(call->conversation), "%s", send->to);
     } else if (request->recipient_case == COLUMBA__V1__SEND_REQUEST__RECIPIENT_TO_USER) {
         send->to_user = request->to_user;
-        columba_direct_name(send->from, send->to_user, call->conversation);
     } else {
         input_require(call, false, "set conversation or to_user");
     }
@@ -76,7 +75,8 @@ static void send_fill(struct call *call, void *output)
 {
     Columba__V1__SendResponse *response = output;
     response->message_id = output_id(call, columba_future_message(call->future));
-    response->conversation = call->conversation;
+    const char *direct = columba_future_conversation_name(call->future);
+    response->conversation = direct != NULL ? output_text(call, direct) : call->conversation;
 }
 
 static struct columba_future *edit_start(struct call *call, const void *input)

@@ -24,7 +24,8 @@ static bool create_conversations(struct columba_client *client)
             &(struct columba_conversation_new){.name = conversation->name,
                                                .members = conversation->members,
                                                .member_count = crowd_member_count(conversation),
-                                               .kind = COLUMBA_KIND_GROUP},
+                                               .kind = COLUMBA_KIND_GROUP,
+                                               .may_join = true},
             NULL);
         bool is_created = columba_future_wait(created) == COLUMBA_ERROR_OK;
         if (!is_created) {

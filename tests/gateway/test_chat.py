@@ -184,7 +184,7 @@ class Chat(Case):
             "React": sent | {"reaction": "x"},
             "Edit": sent | {"text": "x"},
             "UpdateConversation": {"title": "x"},
-            "CreateConversation": {"members": [eve.name]},
+            "CreateConversation": {"members": [eve.name], "join": True},
             "AddMembers": {"members": [eve.name]},
             "RemoveMembers": {"members": [ben.name]},
             "SetRole": {"members": [ben.name], "role": "ROLE_OWNER"},

@@ -127,7 +127,8 @@ class Access(FileCase):
         here = {"conversation": self.room}
         target = here | {"messageId": message}
         return [
-            ("GetConversation CreateConversation", here, 403),
+            ("GetConversation", here, 403),
+            ("CreateConversation", here | {"join": True}, 403),
             ("ListMembers ListBans SendTyping ClearConversation", here, 403),
             ("GetFileLink Delete React Pin MarkRead GetReceipts ClearConversation", target, 403),
             ("AddMembers RemoveMembers BanMembers UnbanMembers", here | {"members": ["cy"]}, 403),

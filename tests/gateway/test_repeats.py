@@ -155,8 +155,8 @@ class Scenarios:
         calls = (self.act(method, messageId=message, **fields) for fields in (first, later))
         return Scenario(*calls, self.reader("GetHistory"))
 
-    def membership(self, first: str, later: str, user: str) -> Scenario:
-        calls = self.act(first, members=[user]), self.act(later, members=[user])
+    def membership(self, first: str, later: str, user: str, **fields: object) -> Scenario:
+        calls = self.act(first, members=[user], **fields), self.act(later, members=[user])
         return Scenario(
             *calls,
             lambda: (self.roles(), self.reader("ListBans")()),
@@ -254,7 +254,7 @@ class Scenarios:
         return self.up_to_newest("ClearConversation", self.reader("GetHistory"))
 
     def CreateConversation(self) -> Scenario:
-        return self.membership("CreateConversation", "RemoveMembers", self.cy)
+        return self.membership("CreateConversation", "RemoveMembers", self.cy, join=True)
 
     def UpdateConversation(self) -> Scenario:
         calls = (self.act("UpdateConversation", title=title) for title in ("first", ""))

@@ -198,7 +198,7 @@ class SendCheck(Case):
         self.assert_rejected(self.ann.ask("CreateConversation", title="spam", **create))
         self.ann.call("CreateConversation", title="Club", **create)
         self.assert_checked("check.conversation", conversation=room, is_new=True, title="Club")
-        self.assert_unchecked("CreateConversation", title="spam", **create)
+        self.assert_unchecked("CreateConversation", title="spam", join=True, **create)
         for text in self.spam_details("title"):
             self.assert_rejected(self.ann.ask("UpdateConversation", conversation=room, **text))
         self.assert_checked("check.conversation", conversation=room, is_new=False,

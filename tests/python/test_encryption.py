@@ -57,7 +57,7 @@ def test_only_ciphertext_enters_an_encrypted_conversation(cluster, device, room,
                  lambda: backend.react(room, old, "leak"),
                  lambda: backend.update_inbox(room, draft="leak"),
                  lambda: backend.update_conversation(room, encryption="plain"),
-                 lambda: backend.create_conversation(room, [], encryption="plain"),
+                 lambda: backend.create_conversation(room, [], encryption="plain", join=True),
                  lambda: ann.allow_plain(room)]:
         with pytest.raises(columba.Error, match="NOT_ALLOWED.*encrypted"):
             call()

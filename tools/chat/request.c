@@ -94,7 +94,8 @@ static void on_created(struct columba_future *future, void *user)
     struct talk *talk = NULL;
     if (columba_future_code(future) != COLUMBA_ERROR_OK) {
         screen_notice(chat->screen, true, "%s", columba_future_error(future)->text);
-    } else if ((talk = screen_talk(chat->screen, request->name)) != NULL) {
+    } else if ((talk = screen_talk(chat->screen, columba_future_conversation_name(future))) !=
+               NULL) {
         talk->at_ms = talk->at_ms > 0 ? talk->at_ms : chat_now_ms();
         screen_changed(chat->screen, talk);
     }

@@ -115,7 +115,8 @@ const struct tool_command command_table[] = {
         .name = "conversation",
         .run = conversation_command,
         .summary = "create, inspect, configure or leave conversations",
-        .usage = "create NAME [--by USER] --member USER...\n"
+        .usage = "create NAME [--join] [--by USER] --member USER...\n"
+                 "create --generate-name [--by USER] --member USER...\n"
                  "show NAME\n"
                  "members|bans NAME [--as USER]\n"
                  "list USER\n"
@@ -123,7 +124,7 @@ const struct tool_command command_table[] = {
                  "set NAME [--by USER] [--history SINCE] [--may-send WHO] [--may-add WHO] "
                  "[--retention TIME]\n"
                  "leave|clear NAME --by USER",
-        .text = "'create' creates a conversation, or adds members to an existing one. 'show' "
+        .text = "'create' creates a conversation, and fails if the name exists. 'show' "
                 "prints its settings, 'members' its members with their read positions, and 'list' "
                 "a user's conversations.\n"
                 "'title' and 'set' change settings for all members. After 'leave', USER can still "

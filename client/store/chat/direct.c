@@ -1,6 +1,7 @@
 #include <stdio.h>
 
 #include "client/store/internal.h"
+#include "client/store/names.h"
 #include "proto/pair.h"
 
 /*
@@ -60,4 +61,62 @@ struct columba_future *direct_make(struct columba_store *store, const struct dir
                                                     .kind = COLUMBA_KIND_DIRECT,
                                                     .by = store->user};
     return columba_conversation_create(store->client, &create, NULL);
+}
+
+static bool is_known(struct columba_store *store, struct slice name)
+{
+    const struct id id = id_of_name(ID_CONVERSATION, name);
+    sqlite3_stmt *found = database_ask(&store->database, "SELECT 1 FROM conversation WHERE id = ?1",
+                                       VALUES(of_id(&id)));
+    const bool is_found = database_row(&store->database, found);
+    database_enough(found);
+    return is_found;
+}
+
+/* A new device may know a successor without the erased conversations before it. */
+#define GENERATIONS_SKIPPED_MAX 4U
+
+void store_direct_name(struct columba_store *store, const char *other,
+                       char name[COLUMBA_NAME_MAX_BYTES + 1])
+{
+    uint8_t bytes[NAME_MAX_BYTES];
+    uint32_t newest = 0;
+    database_begin(&store->database, DATABASE_READ);
+    for (uint32_t next = 1; next < PAIR_GENERATIONS_MAX && next <= newest + GENERATIONS_SKIPPED_MAX;
+         next++) {
+        const struct slice successor =
+            slice_of(bytes, pair_generation_name(slice_of_text(store->user), slice_of_text(other),
+                                                 next, bytes));
+        if (is_known(store, successor)) {
+            newest = next;
+            name_copy(successor, name);
+        }
+    }
+    (void)database_end(&store->database); /* the send that follows reports a failing file */
+}
+
+void direct_erased(struct columba_store *store, const struct id *conversation)
+{
+    const struct slice user = slice_of_text(store->user);
+    struct direct next = {.name = ""};
+    sqlite3_stmt *found =
+        database_ask(&store->database, "SELECT name, other FROM conversation WHERE id = ?1",
+                     VALUES(of_id(conversation)));
+    if (database_row(&store->database, found) && pair_is_named(column_bytes(found, 0))) {
+        const struct slice other =
+            direct_other(store, column_bytes(found, 0), column_bytes(found, 1));
+        const uint32_t generation = other.size > 0 && !slice_equal(other, user)
+                                        ? pair_generation_of(user, other, column_bytes(found, 0))
+                                        : PAIR_GENERATIONS_MAX;
+        if (generation + 1 < PAIR_GENERATIONS_MAX) {
+            pair_generation_name(user, other, generation + 1, (uint8_t *)next.name);
+            name_copy(other, next.other);
+        }
+    }
+    database_enough(found);
+    if (next.name[0] != '\0') {
+        const struct id id = id_of_name(ID_CONVERSATION, slice_of_text(next.name));
+        conversation_know(&store->database, &id, next.name);
+        direct_know(&store->database, &id, next.other);
+    }
 }

@@ -3,6 +3,7 @@
 #include "base/name.h"
 #include "client/store/chat/chat.h"
 #include "client/store/internal.h"
+#include "client/store/names.h"
 #include "client/store/row.h"
 #include "proto/content.h"
 
@@ -114,6 +115,7 @@ static enum columba_error_code message_accept(struct columba_store *store,
         own.created_at_ms = client_unix_ms(store->client->core);
     }
     if (!desk->is_done && own.to_user != NULL && send_direct_name(desk, &own, direct)) {
+        store_direct_name(store, own.to_user, direct);
         own.to = direct;
     }
     if (!desk->is_done && send_plain(desk, &own, &content)) {

@@ -387,6 +387,9 @@ static void sending_answered(struct columba_future *future, void *user)
             encryption_note_rejection(store, &sender->conversation);
         }
     }
+    if (error.code == COLUMBA_ERROR_NOT_A_MEMBER) {
+        direct_erased(store, &sender->conversation);
+    }
     conversation_touch(&store->database, &sender->conversation);
     bool is_kept = database_end(&store->database) == COLUMBA_OK;
     store_changed(store);

@@ -85,7 +85,7 @@ void request_conversation_set(struct core *core, const struct event *event)
         op_refuse(core, op, ERR_NO_MEMORY, NULL);
         return;
     }
-    op->act->call = call_time_of(core, event);
+    act_call_keep(core, op->act, event);
     op->act->needs_verdict = backend_check_applies(core, event, CHECK_CONVERSATION);
     act_begin(core, op);
 }

@@ -1,6 +1,7 @@
 /*
- * CONVERSATION_CREATE: makes a conversation, or adds the members it lacks to one that is there, as
- * one act (coordinator/act.h). Who makes it is its owner; if nobody says so, who is named first.
+ * CONVERSATION_CREATE: makes a conversation, or on request adds the members it lacks to one that is
+ * there (members/creation.h), as one act (coordinator/act.h). Who makes it is its owner; if nobody
+ * says so, who is named first.
  */
 #include "base/assert.h"
 #include "base/details.h"
@@ -25,7 +26,6 @@ static struct slice member_at(const struct message_conversation_create *request,
 /* A name that is made for two users is for these alone. */
 static bool pair_fits(const struct message_conversation_create *request)
 {
-    uint8_t name[NAME_MAX_BYTES];
     uint32_t count = request->member_count + (request->by.size > 0 ? 1 : 0);
     struct slice first = count == 0 ? slice_of(NULL, 0) : member_at(request, 0);
     struct slice second = {0};
@@ -40,7 +40,7 @@ static bool pair_fits(const struct message_conversation_create *request)
         second = member;
     }
     return second.size > 0 &&
-           slice_equal(slice_of(name, pair_name(first, second, name)), request->name);
+           pair_generation_of(first, second, request->name) < PAIR_GENERATIONS_MAX;
 }
 
 static const char *create_problem(const struct message_conversation_create *request)
@@ -53,6 +53,9 @@ static const char *create_problem(const struct message_conversation_create *requ
     }
     if (request->kind > KIND_BROADCAST) {
         return "the kind must be 1 (direct), 2 (group) or 3 (broadcast)";
+    }
+    if (request->if_exists > IF_EXISTS_JOIN) {
+        return "if_exists must be 1 (fail) or 2 (join)";
     }
     if (request->created_at_ms > TIME_MAX_MS) {
         return "created_at is after the year 9999; give milliseconds since 1970";
@@ -135,6 +138,7 @@ static bool create_keep(struct op *op, const struct message_conversation_create 
                         .kind = ACT_ADD,
                         .role = MEMBER_PLAIN,
                         .creates = true,
+                        .creation = {.if_exists = request->if_exists, .called = request->called},
                         .conversation_kind =
                             pair_is_named(request->name) ? KIND_DIRECT : request->kind,
                         .created_at_ms = request->created_at_ms,
@@ -143,13 +147,32 @@ static bool create_keep(struct op *op, const struct message_conversation_create 
            members_keep(op, request) && details_keep(op, request);
 }
 
-/* A service that acts for a user claims the name as that user would. A claim needs a quorum of all
- * data centres, so not at a level that was chosen to do without one. */
-static bool service_claims(const struct core *core, const struct op *op)
+/* A claim needs a quorum of all data centres, so a service makes none at a level that was chosen to
+ * do without one. */
+static bool claims_name(const struct core *core, const struct op *op, const struct event *event)
 {
     const struct act *act = op->act;
-    return act->by.size > 0 && !pair_is_named(act->name) &&
-           !level_is_weak(level_for_writing(core, op, &act->conversation));
+    return !pair_is_named(act->name) &&
+           (!id_is_zero(&event->request.user) ||
+            !level_is_weak(level_for_writing(core, op, &act->conversation)));
+}
+
+/* Zero: the act does not begin a later generation of a direct conversation. */
+static struct id predecessor_of(const struct act *act)
+{
+    if (!pair_is_named(act->name)) {
+        return (struct id){};
+    }
+    COLUMBA_ASSERT(act->subject_count == 2); /* pair_fits */
+    const struct slice a = act->subjects[0].name;
+    const struct slice b = act->subjects[1].name;
+    const uint32_t generation = pair_generation_of(a, b, act->name);
+    if (generation == 0) {
+        return (struct id){};
+    }
+    uint8_t name[NAME_MAX_BYTES];
+    const size_t size = pair_generation_name(a, b, generation - 1, name);
+    return id_of_name_beside(&act->conversation, ID_CONVERSATION, slice_of(name, size));
 }
 
 void request_conversation_create(struct core *core, const struct event *event)
@@ -169,15 +192,15 @@ void request_conversation_create(struct core *core, const struct event *event)
         op_refuse(core, op, ERR_NO_MEMORY, NULL);
         return;
     }
-    /* A direct conversation is the same whichever of the two makes it. */
-    op->act->has_rivals = !id_is_zero(&event->request.user) && !pair_is_named(request->name);
-    op->act->has_rivals = op->act->has_rivals || service_claims(core, op);
-    op->act->call = call_time_of(core, event);
+    creation_identify(op->act);
+    op->act->creation.claims_name = claims_name(core, op, event);
+    act_call_keep(core, op->act, event);
     op->act->needs_verdict = backend_check_applies(core, event, CHECK_CONVERSATION);
     op->act->is_users_own = !id_is_zero(&event->request.user);
     if (request->created_at_ms != 0 && request->by.size == 0) {
         import_members_begin(core, op);
         return;
     }
+    op->act->creation.predecessor = predecessor_of(op->act);
     act_begin(core, op);
 }

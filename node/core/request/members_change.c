@@ -77,7 +77,7 @@ void request_members_change(struct core *core, const struct event *event)
         op_refuse(core, op, ERR_NO_MEMORY, NULL);
         return;
     }
-    op->act->call = call_time_of(core, event);
+    act_call_keep(core, op->act, event);
     op->act->is_users_own = !id_is_zero(&event->request.user);
     act_begin(core, op);
 }

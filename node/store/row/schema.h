@@ -105,6 +105,7 @@
     X(CONVERSATION, FIELDS, 13, LWW, 0, FIELDS_ENCODED_MAX_BYTES, NONE) /* base/details.h */       \
     X(CONVERSATION, ENCRYPTION, 14, MAX, 1, 1, NONE)                    /* proto/encryption.h */   \
     X(CONVERSATION, ENCRYPTION_CHANGED, 15, MAX, 8, 8, NONE)            /* membership version */   \
+    X(CONVERSATION, CREATION, 16, FIRST, 24, 24, NONE) /* coordinator/members/creation.h */        \
     X(MEMBER, NAME, 1, FIRST, 0, NAME_MAX_BYTES, NONE) /* the user's name, UTF-8 */                \
     X(MEMBER, ROLE, 2, LWW, 1, 1, NONE)                /* enum member_role (proto/act.h) */        \
     X(MEMBER, JOINED_AT, 3, LWW, 8, 8, NONE)           /* Unix ms */                               \

@@ -45,7 +45,8 @@ static void create_call(struct conversation *conversation, const char *const *me
                                                     .members = count > 0 ? members : NULL,
                                                     .member_count = count,
                                                     .kind = conversation->kind,
-                                                    .created_at_ms = conversation->created_at_ms};
+                                                    .created_at_ms = conversation->created_at_ms,
+                                                    .may_join = true};
     calls_add(conversation->convert,
               columba_conversation_create(conversation->client, &create, NULL), conversation->name);
     arena_reset(&conversation->arena);

@@ -56,41 +56,40 @@ static bool print_conversation(struct tool *tool, const char *name, size_t membe
     return is_done;
 }
 
-static bool create(struct tool *tool, const char *name, const char *const *members,
-                   size_t member_count, const struct command_settings *settings, int encryption)
+static bool create(struct tool *tool, const struct columba_conversation_new *request)
 {
-    const struct columba_conversation_new request = {.size = sizeof(request),
-                                                     .name = name,
-                                                     .members = member_count > 0 ? members : NULL,
-                                                     .member_count = member_count,
-                                                     .by = settings->by,
-                                                     .encryption =
-                                                         (enum columba_encryption)encryption,
-                                                     .title = settings->title,
-                                                     .avatar = settings->avatar,
-                                                     .fields = settings->fields};
-    struct columba_future *created = columba_conversation_create(tool->client, &request, NULL);
-    bool is_done = tool_wait(tool, created, "creating conversation %s", name) &&
-                   print_conversation(tool, name, member_count);
+    struct columba_future *created = columba_conversation_create(tool->client, request, NULL);
+    bool is_done = tool_wait(tool, created, "creating conversation %s",
+                             request->generates_name ? "with a generated name" : request->name);
+    const char *name = columba_future_conversation_name(created);
+    if (is_done && !tool->is_json &&
+        (request->generates_name || strcmp(name, request->name) != 0)) {
+        print_line(name); /* the caller does not know it, and commands take no ids */
+    } else if (is_done) {
+        is_done = print_conversation(tool, name, request->member_count);
+    }
     columba_future_destroy(created);
     return is_done;
 }
 
 /* `--member a b c` reads naturally too: what follows the name are members. */
-static enum tool_exit create_given(struct tool *tool, char **given,
-                                   const struct command_settings *settings)
+static enum tool_exit create_given(struct tool *tool, char **given, const char *encryption_text,
+                                   struct columba_conversation_new request)
 {
     enum tool_exit result;
     size_t given_count = 0;
     while (given && given[given_count]) {
         given_count++;
     }
-    size_t count = given_count + tool->argument_count - 2;
+    if (request.generates_name && (tool->argument_count > 1 || request.may_join)) {
+        return tool_wrong(tool, "--generate-name takes neither a NAME nor --join");
+    }
+    size_t count = given_count + (request.generates_name ? 0 : tool->argument_count - 2);
     int encryption;
-    if (!command_encryption_parse(tool, settings->encryption, &encryption)) {
+    if (!command_encryption_parse(tool, encryption_text, &encryption)) {
         return TOOL_USAGE;
     }
-    if (count == 0 && settings->by == NULL) {
+    if (count == 0 && request.by == NULL) {
         return tool_wrong(tool, "a conversation needs members: pass --member USER");
     }
     if (!tool_connect(tool, &result)) {
@@ -104,8 +103,11 @@ static enum tool_exit create_given(struct tool *tool, char **given,
     for (size_t i = 0; i < count; i++) {
         members[i] = i < given_count ? given[i] : tool->arguments[2 + i - given_count];
     }
-    result = create(tool, tool->arguments[1], members, count, settings, encryption) ? TOOL_DONE
-                                                                                    : TOOL_FAILED;
+    request.name = request.generates_name ? NULL : tool->arguments[1];
+    request.members = count > 0 ? members : NULL;
+    request.member_count = count;
+    request.encryption = (enum columba_encryption)encryption;
+    result = create(tool, &request) ? TOOL_DONE : TOOL_FAILED;
     free((void *)members);
     return result;
 }
@@ -371,6 +373,8 @@ struct conversation_options {
     char *encryption;
     char *title;
     struct details_options details;
+    int may_join;
+    int generates_name;
 };
 
 static enum tool_exit run_set(struct tool *tool, const struct conversation_options *options)
@@ -404,6 +408,9 @@ static const char *misplaced(const struct conversation_options *options, const c
         (options->title || options->details.avatar || options->details.fields)) {
         return "--title, --avatar and --field apply only to conversation create and set";
     }
+    if ((options->may_join || options->generates_name) && strcmp(what, "create") != 0) {
+        return "--join and --generate-name apply only to conversation create";
+    }
     if (options->encryption && !is_set && strcmp(what, "create") != 0) {
         return "--encryption applies only to conversation create and set";
     }
@@ -423,19 +430,21 @@ static enum tool_exit run(struct tool *tool, const struct conversation_options *
         bool (*run)(struct tool *tool, const char *name, const char *reader);
     } readers[] = {{"show", show}, {"members", show_members}, {"bans", show_bans}, {"list", list}};
     const char *what = tool->arguments[0];
-    if (tool->argument_count < 2) {
+    if (tool->argument_count < 2 && !options->generates_name) {
         return tool_wrong(tool, "%s is missing", strcmp(what, "list") == 0 ? "USER" : "NAME");
     }
     if (misplaced(options, what)) {
         return tool_wrong(tool, "%s", misplaced(options, what));
     }
     if (strcmp(what, "create") == 0) {
-        return create_given(tool, given,
-                            &(struct command_settings){.by = by,
-                                                       .encryption = options->encryption,
-                                                       .title = options->title,
-                                                       .avatar = options->details.avatar,
-                                                       .fields = options->details.fields});
+        return create_given(
+            tool, given, options->encryption,
+            (struct columba_conversation_new){.by = by,
+                                              .may_join = options->may_join,
+                                              .generates_name = options->generates_name,
+                                              .title = options->title,
+                                              .avatar = options->details.avatar,
+                                              .fields = options->details.fields});
     }
     if (strcmp(what, "title") == 0 || strcmp(what, "set") == 0) {
         return run_set(tool, options);
@@ -478,6 +487,10 @@ enum tool_exit conversation_command(struct tool *tool, int argc, const char **ar
          "USER"},
         {"member", 0, POPT_ARG_ARGV, &given.members, 0, "create: a member; repeat for each one",
          "USER"},
+        {"join", 0, POPT_ARG_NONE, &given.may_join, 0,
+         "create: if NAME exists, add the members to it, whoever owns it", NULL},
+        {"generate-name", 0, POPT_ARG_NONE, &given.generates_name, 0,
+         "create: generate a name in place of NAME, and print it", NULL},
         {"history", 0, POPT_ARG_STRING, &given.history, 0,
          "set: where a new member's history begins: start or joining", "SINCE"},
         {"may-send", 0, POPT_ARG_STRING, &given.may_send, 0, "set: who may send: all or admins",

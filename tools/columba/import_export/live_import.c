@@ -250,7 +250,8 @@ static void conversation_create(struct live *live, struct chat_conversation *con
         .name = conversation->name,
         .members = conversation->member_count > 0 ? names : NULL,
         .member_count = conversation->member_count,
-        .created_at_ms = created_at_ms};
+        .created_at_ms = created_at_ms,
+        .may_join = true};
     if (!names ||
         !flight_submit(&live->flight, columba_conversation_create(client_of(live), &create, NULL),
                        0, created, live)) {

@@ -86,7 +86,11 @@ static enum tool_exit send_text(struct tool *tool, struct send_options *options,
     bool is_sent = tool_wait(tool, sent, "sending to %s", options->to);
     if (is_sent) {
         struct columba_id message = columba_future_message(sent);
-        print_sent(tool, options, &message);
+        struct send_options shown = *options;
+        if (options->to_user) {
+            shown.to = (char *)columba_future_conversation_name(sent);
+        }
+        print_sent(tool, &shown, &message);
     } else if (sent && columba_future_error(sent)->outcome_unknown) {
         struct columba_id message = columba_future_message(sent);
         char text[COLUMBA_ID_TEXT_BYTES];

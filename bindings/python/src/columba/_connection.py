@@ -27,6 +27,7 @@ from ._native import (
     struct,
     to_error,
     to_str,
+    to_str,
     to_uuid,
 )
 
@@ -103,23 +104,29 @@ class Connection(Resource):
     @operation
     async def create_conversation(
         self,
-        name: str,
+        name: str | None,
         members: Iterable[str],
         *,
         title: str | None = None,
         avatar: str | None = None,
         fields: Mapping[str, str] | None = None,
         encryption: Literal["plain", "encrypted"] | None = None,
-    ) -> None:
-        """Creates a conversation that the user owns. An existing one only gains missing members.
+        join: bool = False,
+    ) -> str:
+        """Creates a conversation that the user owns, and returns its name. None generates a name.
 
+        A name that exists fails with ALREADY_EXISTS, except for that of a direct conversation. With
+        `join`, that conversation gains the missing members instead, whoever owns it.
         `encryption` makes the nodes reject messages of the other kind. "encrypted" is permanent.
         """
         users = names(members)
-        await self._request(lib.columba_conversation_create, struct(
+        create = struct(
             "conversation_new", name=name, members=users, member_count=len(users), by=self.user,
-            title=title, avatar=avatar, fields=c_fields(fields),
-            encryption=encryption and c_enum("ENCRYPTION", encryption)))
+            title=title, avatar=avatar, fields=c_fields(fields), may_join=join,
+            generates_name=name is None, encryption=encryption and c_enum("ENCRYPTION", encryption))
+        return await self._driver.result(
+            lib.columba_conversation_create(self._driver.client, create, self._call),
+            lambda future: to_str(lib.columba_future_conversation_name(future)))
 
     @operation
     async def update_conversation(

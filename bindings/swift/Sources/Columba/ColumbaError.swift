@@ -84,6 +84,7 @@ extension ColumbaError {
         public static let tooLate = Code(rawValue: "TOO_LATE")
         public static let suspended = Code(rawValue: "SUSPENDED")
         public static let rejected = Code(rawValue: "REJECTED")
+        public static let alreadyExists = Code(rawValue: "ALREADY_EXISTS")
         public static let noMemory = Code(rawValue: "NO_MEMORY")
         public static let wrongKey = Code(rawValue: "WRONG_KEY")
         public static let io = Code(rawValue: "IO")

@@ -2,8 +2,8 @@ import Foundation
 
 /// Managing conversations. These calls need the network.
 extension Device {
-    /// The user becomes its owner. An existing conversation gains the missing members, unless it has another
-    /// `encryption`. The nodes can read the title, avatar and fields.
+    /// The user becomes its owner. A name that exists fails with `alreadyExists`, except for that of the user's own
+    /// direct conversation. The nodes can read the title, avatar and fields.
     public func createConversation(
         _ name: String, members: [String], encryption: Encryption? = nil, title: String? = nil,
         avatar: String? = nil, fields: [String: String]? = nil
@@ -13,6 +13,23 @@ extension Device {
             "fields": fields,
         ]
         try await session.call("createConversation", arguments)
+    }
+
+    /// If the name exists and the user is a member, adds the missing members, whoever owns it. Returns the name.
+    @discardableResult
+    public func createOrJoinConversation(
+        _ name: String, members: [String], encryption: Encryption? = nil, title: String? = nil
+    ) async throws -> String {
+        let arguments: Arguments = ["conversation": name, "members": members, "encryption": encryption, "title": title]
+        return try await session.call("createOrJoinConversation", arguments).decode("result", "conversation")
+    }
+
+    /// Creates a conversation under a generated name, and returns that name.
+    public func createUnnamedConversation(
+        members: [String], encryption: Encryption? = nil, title: String? = nil
+    ) async throws -> String {
+        let arguments: Arguments = ["members": members, "encryption": encryption, "title": title]
+        return try await session.call("createUnnamedConversation", arguments).decode("result", "conversation")
     }
 
     /// Nil leaves a setting as it is. A `retention` of 0 keeps messages. `fields` replaces all fields.

@@ -60,7 +60,17 @@ export interface OnlineMethods {
    * no recipient has a device.
    */
   flush: BareCall<Status>;
+  /** A name that exists fails with `ALREADY_EXISTS`, except for that of the user's own direct conversation. */
   createConversation: Call<Members & { title?: string } & Partial<Details> & Pick<GroupSettings, "encryption">>;
+  /** If the name exists and the user is a member, adds the missing members, whoever owns that conversation. */
+  createOrJoinConversation: Call<
+    Members & { title?: string } & Partial<Details> & Pick<GroupSettings, "encryption">, { conversation: string }
+  >;
+  /** Creates a conversation under a generated name. */
+  createUnnamedConversation: Call<
+    Omit<Members, "conversation"> & { title?: string } & Partial<Details> & Pick<GroupSettings, "encryption">,
+    { conversation: string }
+  >;
   updateConversation: Call<{ conversation: string; title?: string } & Partial<Details & GroupSettings>>;
   /** `channel` is set for a large conversation, which has no typing events. */
   settings: Call<{ conversation: string }, GroupSettings & { channel: boolean }>;
@@ -128,6 +138,7 @@ export type Repeat = "repeatable" | "once";
 export const METHODS: Record<keyof Methods, Repeat> = {
   send: "once", edit: "once", delete: "once", react: "once", retry: "once", cancel: "once", updateInbox: "once",
   block: "once", markRead: "once", createConversation: "once", updateConversation: "once", addMembers: "once",
+  createOrJoinConversation: "once", createUnnamedConversation: "once",
   removeMembers: "once", setRole: "once", setPushToken: "once", verify: "once", link: "once", unlink: "once",
   resetDevices: "once", createArchive: "once", shareArchive: "once", joinArchive: "once", deleteArchive: "once",
   clear: "once", ban: "once", unban: "once", setProfile: "once", allowPlain: "once", leave: "once", pin: "once",

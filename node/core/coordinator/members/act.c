@@ -9,17 +9,19 @@
 #include "node/core/coordinator/members/act_rows.h"
 #include "node/core/coordinator/members/act_rules.h"
 #include "node/core/coordinator/members/act_tell.h"
+#include "node/core/coordinator/members/direct_blocks.h"
 #include "node/core/coordinator/members/heir.h"
 #include "node/core/coordinator/members/invitation.h"
 #include "node/core/coordinator/levels.h"
-#include "node/core/coordinator/members/maker.h"
 #include "node/core/coordinator/members/rejoin.h"
+#include "node/core/coordinator/members/version_row.h"
 #include "node/core/coordinator/read/read.h"
 #include "node/core/coordinator/rows/file_check.h"
 #include "node/core/coordinator/write.h"
 #include "node/core/machine/answer.h"
 #include "node/core/machine/clock.h"
 #include "node/core/state.h"
+#include "node/core/trace_steps.h"
 #include "proto/pair.h"
 
 /* An act is judged so often by members that are newer than those before. */
@@ -132,13 +134,16 @@ static bool act_again(struct core *core, struct op *op)
 {
     struct act *act = op->act;
     COLUMBA_ASSERT(op->status.error == ERR_STALE_MEMBERS);
-    if (op->connection == 0 || ++act->tries > ACT_TRIES_MAX) {
+    const bool is_awaited = op->connection != 0 || (act->only_confirms && op->ending != NULL);
+    if (!is_awaited || ++act->tries > ACT_TRIES_MAX) {
         return false;
     }
     op->may_be_applied = op->may_be_applied || op->status.outcome_unknown;
     act->rows_after = (struct id){{0}};
     act->is_empty = false;
     act->blocked_member_stamp = 0;
+    act->direct = NULL;
+    act->absent = NULL;
     act->heir = (struct act_subject){.name = {0}};
     if (op->ending == NULL) {
         return turn_await(core, op);
@@ -184,10 +189,10 @@ static void channel_written(struct core *core, struct op *op)
 }
 
 /* Replicas do not judge by 0. By 1, which is below every version, they refuse to make anew what a
- * service has made since it was looked for: a user can make that time long. */
+ * rival has made since it was looked for. */
 static uint64_t version_judged_on(const struct op *op)
 {
-    return !op->load->found && op->act->has_rivals ? 1 : op->load->version;
+    return !op->load->found && !pair_is_named(op->act->name) ? 1 : op->load->version;
 }
 
 static void act_write(struct core *core, struct op *op, const struct act_outcome *outcome,
@@ -353,6 +358,75 @@ static void group_written(struct core *core, struct op *op)
     }
 }
 
+/* ---- blocks that came meanwhile (direct_blocks.h) ---- */
+
+static void copy_ended(struct core *core, struct op *copy)
+{
+    struct op *op = copy->request;
+    COLUMBA_ASSERT(op->state == OP_RUNNING); /* it has no deadline meanwhile */
+    if (copy->status.error != COLUMBA_OK) {
+        op->status = copy->status;
+        op->status.outcome_unknown = true;
+    }
+    op->act->written(core, op);
+}
+
+static void copy_written(struct core *core, struct op *copy)
+{
+    (copy->status.error == COLUMBA_OK ? act_begin : op_end)(core, copy);
+}
+
+/* An operation of its own writes the rows, and then a version, so that no cache keeps the old ones.
+ */
+static void copy_begin(struct core *core, struct op *op)
+{
+    const struct act *act = op->act;
+    if (op->status.error != COLUMBA_OK || act->direct == NULL ||
+        !(act->direct->users[0].needs_copy || act->direct->users[1].needs_copy)) {
+        op->status.outcome_unknown = op->status.error != COLUMBA_OK;
+        act->written(core, op);
+        return;
+    }
+    struct op *copy = op_begin_coordinated(core);
+    if (copy == NULL) {
+        op->status = (struct message_status){.error = ERR_OVERLOADED, .outcome_unknown = true};
+        act->written(core, op);
+        return;
+    }
+    copy->request = op;
+    copy->ending = copy_ended;
+    copy->consistency = op->consistency;
+    op_trace_inherit(copy, op);
+    copy->act = op_allocate(copy, sizeof(*copy->act));
+    struct message_write write = {.packed = act_blocks_pack(act, copy)};
+    if (copy->act == NULL || write.packed.size == 0) {
+        copy->status.error = ERR_NO_MEMORY;
+        op_end(core, copy);
+        return;
+    }
+    *copy->act =
+        (struct act){.conversation = act->conversation, .kind = ACT_SET, .only_confirms = true};
+    const struct partition partition = partition_conversation(&core->cluster, &act->conversation);
+    write_start(core, copy, &partition, &write, level_for_writing(core, op, &act->conversation),
+                copy_written);
+}
+
+static void act_written(struct core *core, struct op *op)
+{
+    if (op->status.error != COLUMBA_OK) {
+        op->act->written(core, op);
+        return;
+    }
+    direct_blocks_recheck(core, op, copy_begin);
+}
+
+/* An earlier attempt may have ended between its write and the second look at the blocks. */
+static void act_finish_unwritten(struct core *core, struct op *op)
+{
+    op->act->written = op_finish;
+    direct_blocks_recheck(core, op, copy_begin);
+}
+
 /* ---- what it makes of the conversation ---- */
 
 static uint32_t members_after(const struct act *act, const struct members_load *load)
@@ -404,7 +478,51 @@ static uint64_t newest_seen(const struct act *act, const struct members_load *lo
     return newest;
 }
 
-static void act_carry_out(struct core *core, struct op *op)
+static void promise_written(struct core *core, struct op *op)
+{
+    struct act *act = op->act;
+    members_cache_drop(&core->members, &act->conversation);
+    op->status.outcome_unknown = false; /* nothing of the act is written */
+    if (op->status.error == COLUMBA_OK) {
+        op->load->version = act->version - VERSION_STEP;
+        act->promised(core, op);
+    } else if (op->status.error != ERR_STALE_MEMBERS || !act_again(core, op)) {
+        op_finish(core, op);
+    }
+}
+
+/* Gives the act its version, after a promise where it needs one. The version is exactly one step
+ * above the promise, so that acts are in the order of their promises. */
+static void version_take(struct core *core, struct op *op, op_next *next)
+{
+    struct act *act = op->act;
+    const uint64_t promise = version_above(core, newest_seen(act, op->load));
+    act->version = promise;
+    if (!act->needs_promise || !op->load->found || promise == 0 ||
+        promise > UINT64_MAX - VERSION_STEP) {
+        next(core, op);
+        return;
+    }
+    uint8_t *bytes = op_allocate(op, VERSION_ROW_BYTES);
+    if (bytes == NULL) {
+        op_refuse(core, op, ERR_NO_MEMORY, NULL);
+        return;
+    }
+    act->version = promise + VERSION_STEP;
+    act->promised = next;
+    if (core->hlc.last == promise) {
+        core->hlc.last = act->version;
+    }
+    struct writer packed = writer_of(bytes, VERSION_ROW_BYTES);
+    version_row_write(&packed, promise);
+    struct message_write write = {.packed = writer_done(&packed),
+                                  .membership_version = op->load->version};
+    const struct partition partition = partition_conversation(&core->cluster, &act->conversation);
+    write_start(core, op, &partition, &write, level_for_writing(core, op, &act->conversation),
+                promise_written);
+}
+
+static void change_write(struct core *core, struct op *op)
 {
     struct act *act = op->act;
     COLUMBA_ASSERT(op->load->found || act->creates);
@@ -415,14 +533,18 @@ static void act_carry_out(struct core *core, struct op *op)
     act->is_told = act->is_told && !act_only_bans(act);
     act->takes_owner = act->takes_owner || heir_is_needed(act);
     act->was_channel = outcome.is_new || !outcome.becomes_channel;
-    act->version = version_above(core, newest_seen(act, op->load));
     act->reads_from = op->load->history == HISTORY_FROM_JOINING ? act->version : 0;
+    act->written = tells_channel ? channel_written : group_written;
     act_write(core, op, &outcome,
               tells_channel  ? HAPPENED_CHANNEL
               : act->is_told ? HAPPENED_ACT
                              : 0,
-              level_for_writing(core, op, &act->conversation),
-              tells_channel ? channel_written : group_written);
+              level_for_writing(core, op, &act->conversation), act_written);
+}
+
+static void act_carry_out(struct core *core, struct op *op)
+{
+    version_take(core, op, change_write);
 }
 
 /* ---- judged ---- */
@@ -464,6 +586,12 @@ static bool may_be_missed(const struct core *core, const struct act *act,
 
 static void version_written(struct core *core, struct op *op)
 {
+    if (op->status.error == COLUMBA_OK && op->act->absent != NULL) {
+        const struct act_verdict verdict = act_judge(op->act);
+        write_ended(core, op);
+        act_refuse(core, op, &verdict);
+        return;
+    }
     if (!act_answer(core, op)) {
         return;
     }
@@ -474,15 +602,19 @@ static void version_written(struct core *core, struct op *op)
     }
 }
 
-/* Nothing but a version, above which everybody reads the members anew. */
-static void act_confirm(struct core *core, struct op *op)
+static void confirmation_write(struct core *core, struct op *op)
 {
     struct act *act = op->act;
     const struct act_outcome outcome = {.is_channel = op->load->is_channel};
     act->is_told = false;
-    act->version = version_above(core, newest_seen(act, op->load));
-    act_write(core, op, &outcome, 0, level_for_writing(core, op, &act->conversation),
-              version_written);
+    act->written = version_written;
+    act_write(core, op, &outcome, 0, level_for_writing(core, op, &act->conversation), act_written);
+}
+
+/* Nothing but traces and a version, above which everybody reads the members anew. */
+static void act_confirm(struct core *core, struct op *op)
+{
+    version_take(core, op, confirmation_write);
 }
 
 static void last_sent_read(struct core *core, struct op *op)
@@ -524,6 +656,16 @@ static void last_sent_ask(struct core *core, struct op *op)
                last_sent_read);
 }
 
+static void blocks_known(struct core *core, struct op *op)
+{
+    (op->status.error == COLUMBA_OK ? last_sent_ask : op_finish)(core, op);
+}
+
+static void blocks_ask(struct core *core, struct op *op)
+{
+    direct_blocks_read(core, op, blocks_known);
+}
+
 /* Of a channel not all members are loaded, so this is only a reason to look. An actor is a member.
  */
 static bool may_be_empty(const struct act *act, const struct members_load *load)
@@ -549,17 +691,20 @@ static void emptiness_known(struct core *core, struct op *op)
             act->owner = owner->user;
         }
     }
-    invitations_check(core, op, last_sent_ask);
+    invitations_check(core, op, blocks_ask);
 }
 
-static void act_decide(struct core *core, struct op *op)
+static void change_decide(struct core *core, struct op *op)
 {
-    COLUMBA_ASSERT(op->load->found);
     if (op->act->is_erasure && (op->act->is_pair || !op->act->subjects[0].was.is_in)) {
         op->act->kind = ACT_SET; /* nobody can be removed, but devices have the messages */
     }
     struct act_verdict verdict = act_judge(op->act);
-    if (verdict.error != COLUMBA_OK) {
+    op->act->is_prompt = op->act->call.stamp != 0 && !call_is_held_up(core, &op->act->call);
+    op->act->absent = verdict.error == ERR_NOT_A_MEMBER ? verdict.about : NULL;
+    if (op->act->absent != NULL && act_needs_trace(op->act)) {
+        act_confirm(core, op);
+    } else if (verdict.error != COLUMBA_OK) {
         act_refuse(core, op, &verdict);
     } else if (!call_order_check(core, op, &op->act->call, act_replaced(op))) {
         op_finish(core, op);
@@ -567,7 +712,7 @@ static void act_decide(struct core *core, struct op *op)
                                     may_be_missed(core, op->act, op->load))) {
         act_confirm(core, op);
     } else if (!verdict.changes) {
-        op_finish(core, op);
+        act_finish_unwritten(core, op);
     } else if (heir_is_needed(op->act)) {
         heir_look(core, op, heir_known);
     } else if (may_be_empty(op->act, op->load)) {
@@ -575,7 +720,24 @@ static void act_decide(struct core *core, struct op *op)
     } else if (op->act->kind == ACT_SET) {
         act_check(core, op, act_carry_out);
     } else {
-        invitations_check(core, op, last_sent_ask);
+        invitations_check(core, op, blocks_ask);
+    }
+}
+
+static void act_decide(struct core *core, struct op *op)
+{
+    COLUMBA_ASSERT(op->load->found);
+    switch (op->act->creates ? creation_match(core, op) : CREATION_JOINS) {
+    case CREATION_IS_RETRY:
+        op->act->subject_count = 0; /* whoever was removed since stays out */
+        act_finish_unwritten(core, op);
+        break;
+    case CREATION_JOINS:
+        change_decide(core, op);
+        break;
+    case CREATION_CONFLICTS:
+        creation_refuse(core, op);
+        break;
     }
 }
 
@@ -704,12 +866,26 @@ static void name_claimed(struct core *core, struct op *op)
 /* Last, so that who is refused for something else takes no name. */
 static void name_claim(struct core *core, struct op *op)
 {
-    maker_claim(core, op, name_claimed);
+    creation_claim(core, op, name_claimed);
+}
+
+static void first_blocks_known(struct core *core, struct op *op)
+{
+    if (op->status.error != COLUMBA_OK) {
+        op_finish(core, op);
+    } else {
+        act_check(core, op, op->act->creation.claims_name ? name_claim : act_carry_out);
+    }
 }
 
 static void creation_check(struct core *core, struct op *op)
 {
-    act_check(core, op, op->act->has_rivals ? name_claim : act_carry_out);
+    direct_blocks_read(core, op, first_blocks_known);
+}
+
+static void creation_begin(struct core *core, struct op *op)
+{
+    invitations_check(core, op, creation_check);
 }
 
 static void conversation_loaded(struct core *core, struct op *op)
@@ -733,7 +909,7 @@ static void conversation_loaded(struct core *core, struct op *op)
         }
         rows_ask(core, op);
     } else if (act->creates) {
-        invitations_check(core, op, creation_check);
+        creation_check_predecessor(core, op, creation_begin);
     } else {
         op_refuse(core, op, ERR_UNKNOWN_CONVERSATION, NULL);
     }
@@ -767,6 +943,14 @@ static void subjects_sort(struct act *act)
     act->subject_count = kept;
     COLUMBA_ASSERT(kept < 2 ||
                    id_compare(&act->subjects[0].user, &act->subjects[kept - 1].user) < 0);
+}
+
+/* A backend's call without a time claims no place among other calls, and an import undoes none. */
+void act_call_keep(const struct core *core, struct act *act, const struct event *event)
+{
+    act->call = call_time_of(core, event);
+    act->needs_promise =
+        (act->call.stamp != 0 || !id_is_zero(&event->request.user)) && !act_is_of_the_past(act);
 }
 
 bool act_actor_keep(struct op *op, struct act *act, struct slice by)

@@ -13,9 +13,13 @@
  * an act that was refused may come through (its outcome is unknown); then the greater version wins,
  * whole, for everybody. No two acts have one version.
  *
+ * That must not undo the act that refused it. So, as in Paxos, a client's act first writes only a
+ * version, its promise, and takes the next one once a quorum has that. Whatever is acknowledged was
+ * then either seen by the act, or has a later promise and a greater version.
+ *
  * A late copy is recognised by the rows that it would change (call_order.h). An act that finds its
- * members as it wants them therefore still marks their rows: an earlier, opposite call may be on
- * its way.
+ * members as it wants them, or fails because one is absent, therefore still writes their state, as
+ * a trace: an earlier, opposite call may be on its way, or lie on a minority.
  *
  * The acts of one conversation that a coordinator has to judge anew take turns: side by side all
  * but one would be refused again, each having read all members.
@@ -29,6 +33,7 @@
 #define COLUMBA_NODE_CORE_COORDINATOR_ACT_H
 
 #include "node/core/coordinator/call_order.h"
+#include "node/core/coordinator/members/creation.h"
 #include "node/core/coordinator/members/member_row.h"
 #include "node/core/machine/latch.h"
 #include "proto/act.h"
@@ -67,11 +72,12 @@ struct act {
     struct id actor;
     bool is_users_own; /* the actor has asked for it, and no backend in the actor's name */
     struct call_time call;
+    bool needs_promise;
     struct act_subject *subjects; /* ascending by user, each once */
     uint32_t subject_count;
     /* ADD may make the conversation, too. */
     bool creates;
-    bool has_rivals; /* for its name, who would own it: maker.h */
+    struct creation creation;
     struct slice name;
     uint32_t conversation_kind; /* 0: by the number of members */
     uint64_t created_at_ms;     /* 0: now */
@@ -98,6 +104,12 @@ struct act {
     bool is_empty;        /* it exists, and everybody has left */
     uint64_t last_sent;   /* the highest stamp of its newest messages; 0: not read */
 
+    struct direct_blocks *direct;     /* NULL: it concerns no named direct conversation of two */
+    const struct act_subject *absent; /* for whom it fails with NOT_A_MEMBER; NULL: nobody */
+    bool is_prompt;                   /* the call has a time, and is no late copy */
+    op_next *promised;                /* writes the act */
+    op_next *written;                 /* after that, and after the copying of blocks */
+
     uint64_t version;
     bool is_told;
     bool is_stored;   /* after a later error, the replicas' outboxes finish the fan-out */
@@ -119,6 +131,8 @@ struct act {
 struct message_member;
 /* Who does it, into the operation's arena; empty: an administrator. False: no memory. */
 bool act_actor_keep(struct op *op, struct act *act, struct slice by);
+/* Takes the time of a client's call from its request. */
+void act_call_keep(const struct core *core, struct act *act, const struct event *event);
 /* Names into the operation's arena, ascending by user, each once. False: no memory. */
 bool act_subjects_keep(struct op *op, struct act *act, const struct message_member *members,
                        uint32_t count);

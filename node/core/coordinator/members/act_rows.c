@@ -2,11 +2,14 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "base/cluster_format.h"
 #include "node/core/coordinator/members/act_rules.h"
+#include "node/core/coordinator/members/direct_blocks.h"
 #include "node/core/coordinator/members/reading.h"
 #include "node/core/state.h"
 #include "node/store/row/erased.h"
 #include "proto/change.h"
+#include "proto/pair.h"
 
 #define ROW_BYTES (256u + NAME_MAX_BYTES + READING_BYTES)
 
@@ -102,6 +105,10 @@ static void conversation_row(const struct core *core, const struct act *act,
     }
     if (act->kind == ACT_SET && act->settings.encryption > act->encryption) {
         cell_put(&row, COLUMN_CONVERSATION_ENCRYPTION_CHANGED, 0, version, 8);
+    }
+    if (outcome->is_new && core->format >= CREATION_ID_SINCE && !pair_is_named(act->name)) {
+        cell_put(&row, COLUMN_CONVERSATION_CREATION, act->version, act->creation.id,
+                 sizeof(act->creation.id));
     }
     COLUMBA_ASSERT(act->version != 0 && !row.writer.failed);
     row_put(packed, TABLE_CONVERSATION, slice_of(NULL, 0), &row);
@@ -217,15 +224,32 @@ static void ban_row(const struct core *core, const struct act *act,
     row_put(packed, TABLE_MEMBER, slice_of(out.user.bytes, ID_BYTES), &cells);
 }
 
-/* The role, because the rest of the row must stay as the last act that was told has made it. */
-static void trace_row(const struct act *act, const struct act_subject *subject,
-                      struct writer *packed)
+/* The subject as the act has found it. The time of joining stays, because fan-outs find an act's
+ * members by its timestamp. */
+static void trace_row(const struct core *core, const struct act *act,
+                      const struct act_subject *subject, struct writer *packed)
 {
-    const uint8_t role = subject->was.is_in ? subject->was.role : MEMBER_PLAIN;
+    const struct member_row *was = &subject->was;
+    const uint8_t role = was->is_in ? was->role : MEMBER_PLAIN;
+    uint8_t left_at[8];
+    uint8_t open[READING_BYTES];
+    struct slice reads = was->is_known ? was->reads : reading_nothing();
+    if (reads.size == 0) {
+        const size_t size =
+            was->is_in ? reading_open(reads, 0, open) : reading_close(reads, act->version, open);
+        reads = slice_of(open, size);
+    }
+    bytes_put_u64_be(left_at, was->is_in || was->left_at_ms != 0 ? was->left_at_ms : core->unix_ms);
     uint8_t buffer[ROW_BYTES];
     struct row_writer row;
     row_writer_init(&row, buffer, sizeof(buffer));
     cell_put(&row, COLUMN_MEMBER_ROLE, act->version, &role, 1);
+    cell_put(&row, COLUMN_MEMBER_LEFT_AT, act->version, left_at, sizeof(left_at));
+    cell_put(&row, COLUMN_MEMBER_READS, act->version, reads.data, reads.size);
+    if (act->ban != BAN_UNCHANGED) {
+        cell_put(&row, COLUMN_MEMBER_BANNED, act->version, was->banned_name.data,
+                 was->banned_name.size);
+    }
     row_put(packed, TABLE_MEMBER, slice_of(subject->user.bytes, ID_BYTES), &row);
 }
 
@@ -241,15 +265,15 @@ static void heir_row(const struct act *act, struct writer *packed)
     row_put(packed, TABLE_MEMBER, slice_of(act->heir.user.bytes, ID_BYTES), &row);
 }
 
-static void blocked_member_row(const struct act *act, struct writer *packed)
+static void block_row(const struct id *user, bool is_blocked, uint64_t stamp, struct writer *packed)
 {
-    static const uint8_t is_blocked = 1;
+    const uint8_t flag = is_blocked;
     uint8_t buffer[ROW_BYTES];
     struct row_writer row;
-    COLUMBA_ASSERT(act->kind == ACT_ADD && !id_is_zero(&act->blocked_member));
+    COLUMBA_ASSERT(stamp != 0 && !id_is_zero(user));
     row_writer_init(&row, buffer, sizeof(buffer));
-    cell_put(&row, COLUMN_MEMBER_BLOCKED, act->blocked_member_stamp, &is_blocked, 1);
-    row_put(packed, TABLE_MEMBER, slice_of(act->blocked_member.bytes, ID_BYTES), &row);
+    cell_put(&row, COLUMN_MEMBER_BLOCKED, stamp, &flag, 1);
+    row_put(packed, TABLE_MEMBER, slice_of(user->bytes, ID_BYTES), &row);
 }
 
 static size_t pack_bytes(const struct act *act)
@@ -411,14 +435,14 @@ struct slice act_pack(struct core *core, struct op *op, const struct act_outcome
         } else if (act_changes(act, &act->subjects[i])) {
             member_row_put(core, act, outcome, &act->subjects[i], &packed);
         } else if (act_leaves_trace(act, &act->subjects[i])) {
-            trace_row(act, &act->subjects[i], &packed);
+            trace_row(core, act, &act->subjects[i], &packed);
         }
     }
     if (!id_is_zero(&act->heir.user)) {
         heir_row(act, &packed);
     }
     if (act->blocked_member_stamp != 0 && act->kind == ACT_ADD) {
-        blocked_member_row(act, &packed);
+        block_row(&act->blocked_member, true, act->blocked_member_stamp, &packed);
     }
     if (outcome->is_new && !id_is_zero(&act->erased_peer)) {
         const struct slice peer = slice_of(act->erased_peer.bytes, ID_BYTES);
@@ -426,6 +450,24 @@ struct slice act_pack(struct core *core, struct op *op, const struct act_outcome
     }
     if (has_record(act) && !record_row(op, &packed)) {
         return slice_of(NULL, 0);
+    }
+    COLUMBA_ASSERT(!packed.failed);
+    return writer_done(&packed);
+}
+
+struct slice act_blocks_pack(const struct act *act, struct op *holder)
+{
+    constexpr size_t BLOCKS_BYTES = 128;
+    uint8_t *buffer = op_allocate(holder, BLOCKS_BYTES);
+    if (buffer == NULL) {
+        return slice_of(NULL, 0);
+    }
+    struct writer packed = writer_of(buffer, BLOCKS_BYTES);
+    for (size_t i = 0; i < 2; i++) {
+        const struct direct_user *user = &act->direct->users[i];
+        if (user->needs_copy) {
+            block_row(&user->id, user->is_blocked, user->stamp, &packed);
+        }
     }
     COLUMBA_ASSERT(!packed.failed);
     return writer_done(&packed);

@@ -21,6 +21,9 @@ bool act_record_make(struct op *op, const struct act *act, struct act_record *ou
 uint64_t act_replaced(const struct op *op);
 /* All rows as one fragment, stamped with op->act's version. Empty: no memory. */
 struct slice act_pack(struct core *core, struct op *op, const struct act_outcome *outcome);
+/* The blocks that came while the act was written (direct_blocks.h), in the arena of `holder`.
+ * Empty: no memory. */
+struct slice act_blocks_pack(const struct act *act, struct op *holder);
 /* For the audit log, where there is one and the act changes members: as it is written, or as it has
  * failed by `status`. False: no memory. */
 bool act_note(struct core *core, struct op *op, struct message_status status);

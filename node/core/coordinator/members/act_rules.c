@@ -26,7 +26,7 @@ bool act_is_of_the_past(const struct act *act)
 bool act_changes(const struct act *act, const struct act_subject *subject)
 {
     const struct member_row *was = &subject->was;
-    if (act->ban == BAN_LIFT || was->banned_name.size > 0) {
+    if (act->absent != NULL || act->ban == BAN_LIFT || was->banned_name.size > 0) {
         return false;
     }
     switch ((enum act_kind)act->kind) {
@@ -58,14 +58,20 @@ bool act_only_bans(const struct act *act)
     return only_bans;
 }
 
-/* Applications create a conversation whenever they open it, so that writes nothing. Nor can a user
- * who has left make the others reload their members. */
+/* Only members leave traces, so a stranger can neither add rows nor make the others reload their
+ * members. Only those who could have removed an absent user keep that user out. */
 bool act_leaves_trace(const struct act *act, const struct act_subject *subject)
 {
-    if (act->creates || act->is_pair || (act->by.size > 0 && !act->actor_was.is_in)) {
+    if (act->is_pair || act_is_of_the_past(act) || (act->by.size > 0 && !act->actor_was.is_in)) {
         return false;
     }
-    return !subject->was.is_erased && subject->was.newest < act->call.stamp;
+    if (act->absent != NULL &&
+        (subject->was.is_in || (act->by.size > 0 && act->actor_was.role == MEMBER_PLAIN))) {
+        return false;
+    }
+    return !subject->was.is_erased && !act_changes(act, subject) &&
+           !act_changes_ban(act, subject) &&
+           (act->is_prompt || subject->was.newest < act->call.stamp);
 }
 
 bool act_needs_trace(const struct act *act)

@@ -39,7 +39,7 @@ bool act_changes_ban(const struct act *act, const struct act_subject *subject);
 /* Does it set or lift bans without removing anybody? Members are not notified of that. */
 bool act_only_bans(const struct act *act);
 
-/* Of a subject whom the act does not change: could a late copy of an earlier call still do so? */
+/* Does the act leave this subject as it is, while an earlier call could still change it? */
 bool act_leaves_trace(const struct act *act, const struct act_subject *subject);
 bool act_needs_trace(const struct act *act);
 

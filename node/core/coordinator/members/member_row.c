@@ -27,7 +27,8 @@ static void cell_take(struct member_row *member, const struct cell *cell)
         member->act = cell->timestamp;
         break;
     case COLUMN_MEMBER_LEFT_AT:
-        member->is_in = cell_u64(cell) == 0;
+        member->left_at_ms = cell_u64(cell);
+        member->is_in = member->left_at_ms == 0;
         break;
     case COLUMN_MEMBER_BLOCKED:
         member->is_blocked = cell->value.size == 1 && cell->value.data[0] != 0;

@@ -19,6 +19,7 @@ struct member_row {
     uint8_t role;    /* enum member_role */
     struct slice name;
     uint64_t joined_at_ms;
+    uint64_t left_at_ms;
     uint64_t act;             /* the version that brought it in */
     uint64_t first_act;       /* … for the first time */
     uint64_t newest;          /* the highest stamp of its cells */

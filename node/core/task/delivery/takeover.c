@@ -1,6 +1,7 @@
 #include "node/core/task/delivery/takeover.h"
 
 #include "base/assert.h"
+#include "node/core/coordinator/members/act_overridden.h"
 #include "node/core/coordinator/members/act_tell.h"
 #include "node/core/coordinator/members/deletion.h"
 #include "node/core/coordinator/members/fanout.h"
@@ -251,6 +252,43 @@ static void takeover_owner_sought(struct core *core, struct op *op)
     }
 }
 
+/* Replaces op->request while the members' rows are read. */
+struct act_takeover {
+    struct fanout_order order; /* first: others take op->request for it */
+    struct act_record record;
+};
+
+static void takeover_members_read(struct core *core, struct op *op)
+{
+    struct act_takeover *act = op->request;
+    const uint64_t version = act_version_of_id(&act->order.message);
+    if (op->status.error != COLUMBA_OK || !act_overridden_remove(op, version, &act->record)) {
+        takeover_failed(core, op);
+        op_end(core, op);
+    } else if (act->record.user_count == 0) {
+        outbox_done(core, &act->order.conversation, &act->order.message);
+        takeover_succeeded(core);
+        op_end(core, op);
+    } else {
+        act_tell(core, op, &act->order.conversation, version, &act->record, takeover_fanned_out);
+    }
+}
+
+static void takeover_members_ask(struct core *core, struct op *op, struct slice encoded)
+{
+    struct act_takeover *act = op_allocate(op, sizeof(*act));
+    struct slice kept;
+    if (act == NULL || !op_keep(op, encoded, &kept) ||
+        act_record_decode(kept, &act->record) != COLUMBA_OK) {
+        takeover_failed(core, op);
+        op_end(core, op);
+        return;
+    }
+    act->order = *(const struct fanout_order *)op->request;
+    op->request = act;
+    act_overridden_read(core, op, &act->order.conversation, &act->record, takeover_members_read);
+}
+
 /* Its row says whom it concerns. Its coordinator may not have come to look for an owner either. */
 static void takeover_act_read(struct core *core, struct op *op)
 {
@@ -272,6 +310,10 @@ static void takeover_act_read(struct core *core, struct op *op)
     }
     if (op->act == NULL && heir_may_be_needed(&record)) {
         act_owner_seek(core, op, &order->conversation, takeover_owner_sought);
+        return;
+    }
+    if (act_can_be_overridden(&record)) {
+        takeover_members_ask(core, op, cell.value);
         return;
     }
     act_tell(core, op, &order->conversation, act_version_of_id(&order->message), &record,

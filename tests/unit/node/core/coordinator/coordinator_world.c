@@ -384,9 +384,10 @@ static const struct message_member *members_named(const char *names, uint32_t *o
 
 struct message creating(const char *name, const char *by, const char *members)
 {
-    struct message request = {
-        .type = MESSAGE_CONVERSATION_CREATE,
-        .conversation_create = {.name = slice_of_text(name), .by = slice_of_text(by)}};
+    struct message request = {.type = MESSAGE_CONVERSATION_CREATE,
+                              .conversation_create = {.name = slice_of_text(name),
+                                                      .by = slice_of_text(by),
+                                                      .if_exists = IF_EXISTS_JOIN}};
     request.conversation_create.members =
         members_named(members, &request.conversation_create.member_count);
     return request;

@@ -481,7 +481,7 @@ static void an_act_that_could_not_be_told_is_counted(void **state)
 {
     (void)state;
     world_begin();
-    done(N1, creating("club", "ann", "ann"));
+    done(N1, creating("club", "ann", "ann cid"));
     counts_reset();
     world.meddle = loses_reads_after_a_write;
     done(N1, acting(ACT_ADD, "club", "", "ben"));

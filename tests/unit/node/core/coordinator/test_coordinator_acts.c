@@ -282,7 +282,8 @@ static void a_name_stays_with_the_user_who_has_begun_to_make_its_conversation(vo
     stage_user(world.stage, &ben);
     const struct message_status *refusal = &ask(N2, creating("club", "ben", "ben"))->status;
     assert_int_equal(refusal->error, ERR_STALE_MEMBERS);
-    assert_text(refusal->text, "another user is already creating a conversation with this name");
+    assert_text(refusal->text, "another call has begun to create a conversation with this name: "
+                               "repeat that call, or choose another name");
     assert_false(refusal->outcome_unknown);
     assert_done(N2, creating("another", "ben", "ben"));
     stage_user(world.stage, &ann);

@@ -1,7 +1,8 @@
 /*
  * Of users who make a conversation of one name, one does: in any order of everything that is under
  * way between three cores, with messages lost and nodes started anew, no other is told that it is
- * made, or is found in it.
+ * made, or is found in it. The same holds for services that name no user. And a block that races
+ * with the creation of a named direct conversation holds there.
  *
  *     test_makers [SEED [RACES]]        one race prints what happens in it
  */
@@ -13,6 +14,7 @@
 
 #include "base/id.h"
 #include "base/random.h"
+#include "proto/content.h"
 #include "tests/unit/node/core/support/race_world.h"
 #include "tests/unit/node/core/support/races.h"
 #include "ring/consistency.h"
@@ -34,6 +36,8 @@ struct race {
     uint64_t calls;
     unsigned makers; /* a bit for each user who was told OK */
     uint32_t member_count;
+    bool are_services;
+    enum columba_error errors[3]; /* of the race with a block */
 };
 
 static uint32_t choose(struct race *race, uint32_t bound)
@@ -58,8 +62,20 @@ static void user_makes(struct race *race, uint32_t who)
     const struct message create = {
         .type = MESSAGE_CONVERSATION_CREATE,
         .conversation_create = {.name = slice_of_text("club"), .by = by}};
-    race_ask_as(race->world, (uint16_t)choose(race, RACE_NODES), race->calls++ * USERS + who,
-                &create, &user);
+    const struct message_member member = {by};
+    const struct message create_for = {.type = MESSAGE_CONVERSATION_CREATE,
+                                       .conversation_create = {.name = slice_of_text("club"),
+                                                               .members = &member,
+                                                               .member_count = 1,
+                                                               .called = 1 + who,
+                                                               .if_exists = IF_EXISTS_FAIL}};
+    const uint16_t node = (uint16_t)choose(race, RACE_NODES);
+    const uint64_t number = race->calls++ * USERS + who;
+    if (race->are_services) {
+        race_ask(race->world, node, number, &create_for);
+    } else {
+        race_ask_as(race->world, node, number, &create, &user);
+    }
 }
 
 static void step(struct race *race)
@@ -108,7 +124,7 @@ static void all_try_again(struct race *race)
 
 static const char *race_run(uint64_t seed, FILE *trace, uint64_t *tried)
 {
-    struct race race = {0};
+    struct race race = {.are_services = seed % 2 == 1};
     random_init(&race.random, seed);
     struct race_options options = {.fanout_members_max = 100,
                                    .recent_messages = 1024,
@@ -140,9 +156,93 @@ static void one_makes_it(void **state)
     races_play(race_run, 2);
 }
 
+enum block_call { CALL_CREATE, CALL_BLOCK, CALL_SEND };
+
+static void block_answered(void *context, uint64_t number, const struct message *message)
+{
+    struct race *race = context;
+    race->errors[number] = message->status.error;
+}
+
+static void progress(struct race *race, uint32_t steps)
+{
+    for (uint32_t i = 0; i < steps; i++) {
+        if (choose(race, 4) == 0) {
+            race_commit(race->world, (uint16_t)choose(race, RACE_NODES));
+        } else {
+            race_deliver_any(race->world, &race->random);
+        }
+    }
+}
+
+static void blocked_user_sends(struct race *race)
+{
+    uint8_t bytes[128];
+    const struct content content = {.type = CONTENT_TYPE_TEXT,
+                                    .created_at_ms = race_unix_ms(race->world),
+                                    .sender = slice_of_text("ben"),
+                                    .body = slice_of_text("hello")};
+    const struct id sender = id_of_name(ID_USER, content.sender);
+    content_encode(&content, bytes);
+    const struct message send = {
+        .type = MESSAGE_SEND,
+        .send = {.conversation = id_of_name(ID_CONVERSATION, slice_of_text("club")),
+                 .message = message_id_make(content.created_at_ms, 1, &sender),
+                 .content = slice_of(bytes, content_size(&content))}};
+    race_ask(race->world, (uint16_t)choose(race, RACE_NODES), CALL_SEND, &send);
+    time_pass(race, PAUSES_MS);
+}
+
+static const char *block_race_run(uint64_t seed, FILE *trace, uint64_t *tried)
+{
+    struct race race = {.errors = {ERR_TIMEOUT, ERR_TIMEOUT, ERR_TIMEOUT}};
+    random_init(&race.random, seed);
+    struct race_options options = {.fanout_members_max = 100,
+                                   .recent_messages = 1024,
+                                   .compares_nothing = true,
+                                   .answered = block_answered,
+                                   .context = &race,
+                                   .trace = trace};
+    for (uint16_t i = 0; i < RACE_NODES; i++) {
+        options.handles[i] = i;
+    }
+    race.world = race_world_create(&options);
+    const struct message_member members[] = {{slice_of_text("ann")}, {slice_of_text("ben")}};
+    const struct message create = {
+        .type = MESSAGE_CONVERSATION_CREATE,
+        .conversation_create = {.name = slice_of_text("club"),
+                                .members = members,
+                                .member_count = 2,
+                                .by = slice_of_text(seed % 2 == 0 ? "" : "ann")}};
+    const struct message block = {
+        .type = MESSAGE_CONTACT_SET,
+        .contact_set = {members[0].name, members[1].name, .rule = CONTACT_BLOCKED}};
+    race_ask(race.world, 0, CALL_CREATE, &create);
+    progress(&race, choose(&race, STEPS));
+    race_ask(race.world, 1, CALL_BLOCK, &block);
+    progress(&race, 2 * STEPS);
+    time_pass(&race, PAUSES_MS);
+    blocked_user_sends(&race);
+    *tried += 1;
+    time_pass(&race, CALM_MS);
+    race_world_destroy(race.world);
+    if (race.errors[CALL_CREATE] != COLUMBA_OK || race.errors[CALL_BLOCK] != COLUMBA_OK) {
+        return "a call fails without a fault";
+    }
+    return race.errors[CALL_SEND] == ERR_NOT_ALLOWED ? NULL : "the blocked user is not refused";
+}
+
+static void a_block_holds_in_a_conversation_that_is_being_created(void **state)
+{
+    (void)state;
+    races_play(block_race_run, 0);
+}
+
 int main(int argc, char **argv)
 {
     races_choose(argc, argv, 500);
-    const struct CMUnitTest tests[] = {cmocka_unit_test(one_makes_it)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(one_makes_it),
+        cmocka_unit_test(a_block_holds_in_a_conversation_that_is_being_created)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -39,7 +39,8 @@ static void create_ask(uint16_t node, const char *by, enum consistency level)
     const struct message create = {.type = MESSAGE_CONVERSATION_CREATE,
                                    .conversation_create = {.name = slice_of_text("board"),
                                                            .by = slice_of_text(by),
-                                                           .consistency = level}};
+                                                           .consistency = level,
+                                                           .if_exists = IF_EXISTS_JOIN}};
     speak_as(by);
     stage_ask(stage, node, &create);
 }
@@ -111,7 +112,8 @@ static void nobody_makes_his_own_what_was_made_while_he_was_at_it(void **state)
                              .conversation_create = {.name = slice_of_text("board"),
                                                      .by = slice_of_text("eve"),
                                                      .members = &ann_alone,
-                                                     .member_count = 1}};
+                                                     .member_count = 1,
+                                                     .if_exists = IF_EXISTS_JOIN}};
     stage_node_hold(stage, 0);
     stage_node_hold(stage, 1);
     speak_as("eve");
@@ -136,7 +138,8 @@ static void two_who_name_each_other_at_once_are_both_in_it(void **state)
     struct message create = {.type = MESSAGE_CONVERSATION_CREATE,
                              .conversation_create = {.name = slice_of_text("board"),
                                                      .members = both,
-                                                     .member_count = 2}};
+                                                     .member_count = 2,
+                                                     .if_exists = IF_EXISTS_JOIN}};
     stage_node_hold(stage, 2);
     for (uint16_t i = 0; i < 2; i++) {
         stage_node_hold(stage, !i);

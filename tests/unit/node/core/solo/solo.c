@@ -3,6 +3,7 @@
 #include <limits.h>
 #include <stdlib.h>
 
+#include "node/core/coordinator/levels.h"
 #include "node/core/machine/tasks.h"
 #include "node/core/state.h"
 #include "node/store/engine/id_bound.h"
@@ -617,8 +618,13 @@ struct slice text_of(const char *sender, const char *text)
 struct id conversation_make(const char *name, ...)
 {
     struct message_member members[8];
-    struct message *create = MESSAGE(
-        CONVERSATION_CREATE, .conversation_create = {.name = TEXT(name), .members = members});
+    /* Below QUORUM it does not claim the name, for which peers would have to vote. */
+    const bool is_weak = level_is_weak(solo.topology->keyspaces[solo.keyspace].write_consistency);
+    struct message *create =
+        MESSAGE(CONVERSATION_CREATE,
+                .conversation_create = {.name = TEXT(name),
+                                        .members = members,
+                                        .consistency = is_weak ? 0 : CONSISTENCY_LOCAL_QUORUM});
     va_list names;
     va_start(names, name);
     for (const char *member; (member = va_arg(names, const char *)) != NULL;) {

@@ -604,13 +604,14 @@ static void an_id_that_an_import_names_twice_is_one_message(void **state)
         {.message = older, .content = text_of("ann", "c")},
         {.message = older, .content = text_of("ann", "d")},
     };
+    const uint64_t writes = solo_counters().replica_writes;
     for (unsigned round = 0; round < 2; round++) {
         const struct message_status *status = import(club, rows, COUNT_OF(rows));
         assert_int_equal(status->error, COLUMBA_OK);
         assert_int_equal(status->differing, 2);
         assert_bytes_equal(newest_of(club)->content, rows[2].content);
     }
-    assert_int_equal(solo_counters().replica_writes, 2); /* the club, and the first round */
+    assert_int_equal(solo_counters().replica_writes, writes + 1); /* the first round */
 }
 
 static void an_import_brings_what_is_new_beside_what_is_stored_otherwise(void **state)

@@ -1,8 +1,10 @@
 /* What roles allow, and what users see and count as they join, leave and return. */
 #include "solo.h"
 
+#include "base/cluster_format.h"
 #include "proto/act.h"
 #include "proto/change.h"
+#include "proto/pair.h"
 
 #define END_TO_END 7u
 
@@ -200,6 +202,76 @@ static void a_user_who_never_was_a_member_marks_nothing_as_delivered(void **stat
         ERR_NOT_A_MEMBER);
 }
 
+/* A second later than the call before. */
+static struct message *creation_of(struct slice name, const char *by, const char *member,
+                                   enum if_exists if_exists)
+{
+    struct message_member *members = arena_allocate(&solo.arena, sizeof(*members));
+    members->name = TEXT(member);
+    solo_wait(SECOND_MS);
+    return message_kept(
+        MESSAGE(CONVERSATION_CREATE, .conversation_create = {.name = name,
+                                                             .by = TEXT(by),
+                                                             .members = members,
+                                                             .member_count = 1,
+                                                             .called = hlc_of_unix_ms(solo.unix_ms),
+                                                             .if_exists = if_exists}));
+}
+
+static void a_name_that_exists_is_created_only_by_a_retry_or_on_request(void **state)
+{
+    (void)state;
+    for (uint16_t format = CLUSTER_FORMAT_MIN; format <= CLUSTER_FORMAT_MAX; format++) {
+        core_format_set(solo.core, format);
+        const struct slice name = letters(format);
+        const struct message *early = creation_of(name, "", "ann", IF_EXISTS_FAIL);
+        const struct message *first = creation_of(name, "eve", "ann", IF_EXISTS_FAIL);
+        assert_asked(first, COLUMBA_OK);
+        assert_asked(first, COLUMBA_OK);
+        assert_asked(early, ERR_ALREADY_EXISTS);
+        assert_asked(creation_of(name, "eve", "ann", IF_EXISTS_FAIL), ERR_ALREADY_EXISTS);
+        assert_asked(creation_of(name, "ann", "ben", IF_EXISTS_FAIL), ERR_ALREADY_EXISTS);
+        assert_asked(creation_of(name, "", "ben", IF_EXISTS_FAIL), ERR_ALREADY_EXISTS);
+        assert_asked(creation_of(name, "ben", "cy", IF_EXISTS_JOIN), ERR_NOT_A_MEMBER);
+        assert_asked(creation_of(name, "ann", "ben", IF_EXISTS_JOIN), COLUMBA_OK);
+    }
+}
+
+static void a_retry_brings_back_nobody_who_was_removed(void **state)
+{
+    (void)state;
+    const struct message *first = creation_of(TEXT("club"), "ann", "eve", IF_EXISTS_FAIL);
+    assert_asked(first, COLUMBA_OK);
+    members_change(conversation_of("club"), ACT_REMOVE, "eve");
+    assert_asked(first, COLUMBA_OK);
+    const struct message *page =
+        ask(MESSAGE(MEMBERS_READ, .members_read.conversation = conversation_of("club")));
+    assert_int_equal(page->members.row_count, 1);
+}
+
+static void a_client_that_cannot_ask_to_join_joins_only_its_own(void **state)
+{
+    (void)state;
+    assert_asked(creation_of(TEXT("club"), "eve", "ann", IF_EXISTS_UNSAID), COLUMBA_OK);
+    assert_asked(creation_of(TEXT("club"), "", "ben", IF_EXISTS_UNSAID), ERR_NOT_ALLOWED);
+    assert_asked(creation_of(TEXT("club"), "ann", "ben", IF_EXISTS_UNSAID), ERR_NOT_ALLOWED);
+    assert_asked(creation_of(TEXT("club"), "eve", "ben", IF_EXISTS_UNSAID), COLUMBA_OK);
+}
+
+static void two_users_reopen_their_direct_conversation_and_get_no_second_one(void **state)
+{
+    (void)state;
+    const struct slice first = TEXT("direct:ann,ben");
+    uint8_t bytes[NAME_MAX_BYTES];
+    const struct slice second =
+        slice_of(bytes, pair_generation_name(TEXT("ann"), TEXT("ben"), 1, bytes));
+    assert_asked(creation_of(second, "ann", "ben", IF_EXISTS_FAIL), ERR_NOT_A_MEMBER);
+    assert_asked(creation_of(first, "ann", "ben", IF_EXISTS_FAIL), COLUMBA_OK);
+    assert_asked(creation_of(first, "ben", "ann", IF_EXISTS_FAIL), COLUMBA_OK);
+    assert_asked(creation_of(second, "ann", "ben", IF_EXISTS_FAIL), ERR_NOT_A_MEMBER);
+    assert_asked(creation_of(second, "ann", "eve", IF_EXISTS_FAIL), ERR_INVALID);
+}
+
 int test_solo_members(void)
 {
     const struct CMUnitTest tests[] = {
@@ -212,6 +284,10 @@ int test_solo_members(void)
         TEST(what_was_deleted_during_an_absence_is_not_unread_afterwards),
         TEST(a_preview_says_that_the_newest_message_has_expired),
         TEST(a_user_who_never_was_a_member_marks_nothing_as_delivered),
+        TEST(a_name_that_exists_is_created_only_by_a_retry_or_on_request),
+        TEST(a_retry_brings_back_nobody_who_was_removed),
+        TEST(a_client_that_cannot_ask_to_join_joins_only_its_own),
+        TEST(two_users_reopen_their_direct_conversation_and_get_no_second_one),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -59,6 +59,10 @@ static uint64_t stored_hash(void)
         struct row_reader cells;
         assert_true(row_reader_init(&cells, row.row));
         for (struct cell cell; row.table != TABLE_REGISTER && row_reader_next(&cells, &cell);) {
+            if (row.table == TABLE_INBOX && cell.column == COLUMN_INBOX_REQUEST &&
+                cell.value.data[0] == 0) {
+                continue; /* it puts the row on no list (direct_blocks.h) */
+            }
             const struct slice parts[] = {row.clustering, cell.subkey, cell.value};
             for (size_t i = 0; i < COUNT_OF(parts); i++) {
                 hash = XXH3_64bits_withSeed(parts[i].data, parts[i].size, hash + cell.column);

@@ -44,11 +44,12 @@ static struct message *switch_of(enum message_type type, bool is_on)
     case MESSAGE_CHANGE:
         return call_of(change_of(club, hello, "ann", is_on ? CHANGE_PIN : CHANGE_UNPIN, NOTHING));
     case MESSAGE_CONVERSATION_CREATE:
-        return !is_on
-                   ? member_call_of(ACT_REMOVE)
-                   : call_of(MESSAGE(CONVERSATION_CREATE,
-                                     .conversation_create = {
-                                         .name = TEXT("club"), .members = &cy, .member_count = 1}));
+        return !is_on ? member_call_of(ACT_REMOVE)
+                      : call_of(MESSAGE(CONVERSATION_CREATE,
+                                        .conversation_create = {.name = TEXT("club"),
+                                                                .members = &cy,
+                                                                .member_count = 1,
+                                                                .if_exists = IF_EXISTS_JOIN}));
     case MESSAGE_MEMBERS_CHANGE:
         return member_call_of(is_on ? ACT_ADD : ACT_REMOVE);
     case MESSAGE_CONVERSATION_SET:
@@ -98,6 +99,93 @@ static void no_ordered_call_undoes_a_later_one_and_each_can_be_made_again(void *
         assert_int_equal(solo_counters().calls_overtaken, overtaken + 1);
         request_called_set(lost, hlc_of_unix_ms(answer->status.moved_to_ms));
         assert_asked(lost, COLUMBA_OK);
+    }
+}
+
+static void a_call_that_changes_nothing_stops_an_earlier_one(void **state)
+{
+    (void)state;
+    club_start();
+    for (uint32_t type = 0; type <= UINT8_MAX; type++) {
+        const struct request_kind *kind = request_kind_of(type);
+        if (kind == NULL || kind->repeat != REQUEST_REPEAT_ORDERED || type == MESSAGE_REPORT) {
+            continue;
+        }
+        for (unsigned is_on = 0; is_on < 2; is_on++) {
+            assert_asked(switch_of(type, is_on), COLUMBA_OK);
+            const struct message *lost = switch_of(type, !is_on);
+            assert_asked(switch_of(type, is_on), COLUMBA_OK);
+            assert_asked(lost, ERR_TOO_LATE);
+        }
+    }
+}
+
+static struct message *change_by(const char *by, uint32_t kind, const char *user)
+{
+    struct message_member *member = arena_allocate(&solo.arena, sizeof(*member));
+    member->name = TEXT(user);
+    return call_of(
+        MESSAGE(MEMBERS_CHANGE, .members_change = {.conversation = club,
+                                                   .by = TEXT(by),
+                                                   .kind = kind,
+                                                   .role = kind == ACT_ROLE ? MEMBER_ADMIN : 0,
+                                                   .members = member,
+                                                   .member_count = 1}));
+}
+
+static void an_answer_that_a_user_is_absent_stops_an_earlier_addition(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *by, *user;
+        uint32_t kind;
+    } cases[] = {{"ann", "eve", ACT_REMOVE}, {"", "fay", ACT_REMOVE}, {"ann", "gus", ACT_ROLE}};
+    club_start();
+    for (size_t i = 0; i < COUNT_OF(cases); i++) {
+        const struct message *lost = change_by("ann", ACT_ADD, cases[i].user);
+        assert_asked(change_by(cases[i].by, cases[i].kind, cases[i].user), ERR_NOT_A_MEMBER);
+        assert_asked(lost, ERR_TOO_LATE);
+        assert_asked(change_by("ann", ACT_ADD, cases[i].user), COLUMBA_OK);
+    }
+}
+
+static void who_may_not_remove_members_stores_no_absence(void **state)
+{
+    (void)state;
+    club_start();
+    const unsigned commits = solo.commits;
+    assert_asked(change_by("mal", ACT_REMOVE, "eve"), ERR_NOT_A_MEMBER);
+    assert_asked(change_by("mal", ACT_REMOVE, "mal"), ERR_NOT_A_MEMBER);
+    assert_asked(change_by("ben", ACT_REMOVE, "eve"), ERR_NOT_A_MEMBER);
+    assert_int_equal(solo.commits, commits);
+}
+
+/* What a replica that was down brings back: a change from a second ago. */
+static void minority_returns(const char *user, uint8_t column, struct slice value)
+{
+    const struct cell cell = {
+        .column = column, .timestamp = hlc_of_unix_ms(solo.unix_ms - 1), .value = value};
+    assert_peer_asked(write_of(PARTITION_CONVERSATION, club,
+                               packed_of(TABLE_MEMBER, id_bytes(user_of(user)), cell)),
+                      COLUMBA_OK);
+}
+
+static void a_change_on_a_minority_loses_to_a_later_answer(void **state)
+{
+    (void)state;
+    club_start();
+    assert_asked(change_by("ann", ACT_REMOVE, "eve"), ERR_NOT_A_MEMBER);
+    minority_returns("eve", COLUMN_MEMBER_NAME, TEXT("eve"));
+    minority_returns("eve", COLUMN_MEMBER_JOINED_AT, u64_bytes(solo.unix_ms));
+    minority_returns("eve", COLUMN_MEMBER_LEFT_AT, u64_bytes(0));
+    assert_asked(change_by("ann", ACT_ADD, "ben"), COLUMBA_OK);
+    minority_returns("ben", COLUMN_MEMBER_LEFT_AT, u64_bytes(solo.unix_ms));
+    assert_asked(change_by("ann", BAN_LIFT, "cy"), COLUMBA_OK);
+    minority_returns("cy", COLUMN_MEMBER_BANNED, TEXT("cy"));
+    const struct message *page = ask(MESSAGE(MEMBERS_READ, .members_read.conversation = club));
+    assert_int_equal(page->members.row_count, 3);
+    for (uint32_t i = 0; i < page->members.row_count; i++) {
+        assert_false(slice_equal(page->members.rows[i].name, TEXT("eve")));
     }
 }
 
@@ -250,6 +338,10 @@ int test_solo_order(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(no_ordered_call_undoes_a_later_one_and_each_can_be_made_again),
+        TEST(a_call_that_changes_nothing_stops_an_earlier_one),
+        TEST(an_answer_that_a_user_is_absent_stops_an_earlier_addition),
+        TEST(who_may_not_remove_members_stores_no_absence),
+        TEST(a_change_on_a_minority_loses_to_a_later_answer),
         TEST(a_late_copy_of_a_report_does_not_report_the_edited_message),
         TEST(a_condition_that_failed_is_not_met_by_a_later_write),
         TEST(conditional_writes_that_waited_together_do_not_overtake_each_other),

@@ -316,7 +316,7 @@ class Device private constructor(options: DeviceOptions, deviceName: String?, fi
 
     suspend fun contacts(): Contacts = call("contacts").decode()
 
-    /** The user becomes its owner. An existing conversation gains the missing members. */
+    /** The user becomes its owner. A name that exists fails with `ALREADY_EXISTS`, unless it is a direct one. */
     suspend fun createConversation(
         conversation: String,
         members: List<String>,
@@ -332,7 +332,7 @@ class Device private constructor(options: DeviceOptions, deviceName: String?, fi
         "fields" to fields,
     )
 
-    /** The same, for one kind of message only. It fails if the conversation exists with another setting. */
+    /** The same, for one kind of message only. */
     suspend fun createConversation(
         conversation: String,
         encryption: Encryption,
@@ -345,6 +345,32 @@ class Device private constructor(options: DeviceOptions, deviceName: String?, fi
         "members" to members,
         "title" to title,
     )
+
+    /** If the name exists and the user is a member, adds the missing members, whoever owns it. Returns the name. */
+    suspend fun createOrJoinConversation(
+        conversation: String,
+        members: List<String>,
+        encryption: Encryption? = null,
+        title: String? = null,
+    ): String = call(
+        "createOrJoinConversation",
+        "conversation" to conversation,
+        "members" to members,
+        "encryption" to encryption?.name?.lowercase(),
+        "title" to title,
+    ).field("conversation")
+
+    /** Creates a conversation under a generated name, and returns that name. */
+    suspend fun createUnnamedConversation(
+        members: List<String>,
+        encryption: Encryption? = null,
+        title: String? = null,
+    ): String = call(
+        "createUnnamedConversation",
+        "members" to members,
+        "encryption" to encryption?.name?.lowercase(),
+        "title" to title,
+    ).field("conversation")
 
     suspend fun setEncryption(conversation: String, encryption: Encryption) =
         perform("updateConversation", "conversation" to conversation, "encryption" to encryption.name.lowercase())

@@ -155,6 +155,18 @@ class FutureDevice(val device: Device) : AutoCloseable by device {
     fun createConversation(conversation: String, encryption: Encryption, members: List<String>, title: String? = null) =
         start { device.createConversation(conversation, encryption, members, title) }
 
+    @JvmOverloads
+    fun createOrJoinConversation(
+        conversation: String,
+        members: List<String>,
+        encryption: Encryption? = null,
+        title: String? = null,
+    ) = start { device.createOrJoinConversation(conversation, members, encryption, title) }
+
+    @JvmOverloads
+    fun createUnnamedConversation(members: List<String>, encryption: Encryption? = null, title: String? = null) =
+        start { device.createUnnamedConversation(members, encryption, title) }
+
     fun setEncryption(conversation: String, encryption: Encryption) =
         start { device.setEncryption(conversation, encryption) }
 
