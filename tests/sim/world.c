@@ -14,6 +14,7 @@
 #include "tests/sim/workload/circle.h"
 #include "tests/sim/workload/club.h"
 #include "tests/sim/workload/eraser.h"
+#include "tests/sim/faults/founders.h"
 #include "tests/sim/faults/late.h"
 #include "tests/sim/faults/reactions.h"
 #include "tests/sim/workload/follower.h"
@@ -198,7 +199,8 @@ static void world_create(struct world *world, const struct world_options *option
     const uint32_t turncoat = copies + WORLD_KEYSPACES;
     const uint32_t outcast = turncoat + TURNCOAT_ENDPOINTS;
     const uint32_t sets = outcast + OUTCAST_CALLERS * world_has(world, EXTRA_OUTCAST);
-    const uint32_t tables = sets + world_has(world, EXTRA_SETS);
+    const uint32_t founders = sets + world_has(world, EXTRA_SETS);
+    const uint32_t tables = founders + world_has(world, EXTRA_FOUNDERS);
     world->network = network_create(&world->schedule, &world->trace, options->seed,
                                     tables + world_has(world, EXTRA_TABLES));
     network_canary(world->network, slice_of_text(WORLD_CANARY));
@@ -243,6 +245,7 @@ static void world_create(struct world *world, const struct world_options *option
     world->turncoat = turncoat_create(world, turncoat);
     world->outcast = outcast_create(world, outcast);
     world->sets = sets_create(world, sets);
+    world->founders = founders_create(world, founders);
     world->tables = tables_create(world, tables);
     world->follower = follower_create(world, all - 1);
     world->scrubs = scrubs_create(world);
@@ -262,6 +265,7 @@ static void world_destroy(struct world *world)
     uploaders_destroy(world->uploaders);
     outcast_destroy(world->outcast);
     community_destroy(world->community);
+    founders_destroy(world->founders);
     late_sender_destroy(world->late);
     reactions_destroy(world->reactions);
     sets_destroy(world->sets);

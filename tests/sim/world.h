@@ -89,6 +89,7 @@ struct rings;
     X(REACTIONS, "reactions", false, "reactions outgrow their message's row")                      \
     X(COMMUNITY, "community", false, "profiles, threads, bans and suspension")                     \
     X(OUTCAST, "outcast", true, "a user chooses levels, and goes on after a ban or the like")      \
+    X(FOUNDERS, "founders", false, "services race for names, and take additions back")             \
     X(FILES, "files", false, "files are sent, forwarded and swept")                                \
     X(SCRUB, "scrub", false, "repair runs in every seed")                                          \
     X(STUTTER, "stutter", false, "a host runs for 100 ms of every 400, and clients hedge")         \
@@ -217,6 +218,7 @@ struct world {
     struct community *community; /* NULL: none */
     struct outcast *outcast;     /* the same */
     struct scrubs *scrubs;       /* NULL: repair is disabled */
+    struct founders *founders;
     struct late_sender *late;    /* NULL: no send is moved */
     struct eraser *eraser;       /* NULL: nothing is erased */
     struct uploaders *uploaders; /* NULL: there are no files */
