@@ -2,6 +2,7 @@
 #include "base/assert.h"
 #include "gateway/backend/methods.h"
 #include "gateway/codec/codec.h"
+#include "gateway/methods/call_time.h"
 
 struct slice either_read(const ProtobufCMessage *message, unsigned selected)
 {
@@ -113,6 +114,7 @@ static struct columba_row_condition condition_read(struct call *call,
     struct columba_row_condition condition = {.size = 0};
     call->is_conditional = given != NULL;
     if (given != NULL) {
+        call_time_forbid_restart(call);
         condition.presence = (enum columba_row_presence)given->presence;
         condition.has = columns_read(call, given->has, given->n_has);
         condition.has_count = given->n_has;

@@ -1,5 +1,6 @@
 /* Listing, measuring and clearing the tables of rows. All state is in the caller's cursor. */
 #include "gateway/backend/methods.h"
+#include "gateway/methods/call_time.h"
 
 static char *next_output(const char *next)
 {
@@ -102,6 +103,7 @@ static struct columba_future *clear_start(struct call *call, const void *input)
     if (!input_is_valid(call)) {
         return NULL;
     }
+    call_time_forbid_restart(call); /* a second attempt would not count what the first deleted */
     const char *cursor = input_optional(request->cursor);
     return request->drop
                ? columba_table_drop(call->client, request->table, cursor, &call->options.call)

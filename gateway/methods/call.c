@@ -122,18 +122,17 @@ void call_finish(struct call *call)
     calls_resume(gateway);
     columba_future_destroy(call->future);
     free(call->state);
-    free(call->input);
+    free(call->restart.input);
     free(call);
 }
 
 static void call_restart(struct call *call)
 {
     struct arena *arena = &call->gateway->request_arena;
-    char *bytes = call->input;
-    call->input = NULL;
-    call->options.call.made_at_ms = 0;
+    char *bytes = call->restart.input;
+    call->restart.input = NULL;
     const ProtobufCMessage *input = codec_decode_binary(
-        call->descriptor->input, slice_of(bytes, call->input_bytes), arena, &call->status);
+        call->descriptor->input, slice_of(bytes, call->restart.input_bytes), arena, &call->status);
     call_await(call, input == NULL ? NULL : call->method->start(call, input));
     arena_reset(arena);
     free(bytes);
@@ -142,7 +141,7 @@ static void call_restart(struct call *call)
 static void on_done(struct columba_future *future, void *context)
 {
     struct call *call = context;
-    if (call_time_is_concurrent(call, columba_future_error(future))) {
+    if (call_time_restarts(call, columba_future_error(future))) {
         call_restart(call);
         return;
     }

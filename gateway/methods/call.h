@@ -24,9 +24,13 @@ struct call {
     struct columba_future *future;
     struct status status;
     void (*next)(struct call *call);
-    /* The request in binary, if the call may start again: call_time.h. The call frees it. */
-    char *input;
-    size_t input_bytes;
+    /* Of a write without a call time that may start once more: call_time.h. */
+    struct {
+        char *input; /* the request in binary, which the call frees; NULL: it may not */
+        size_t input_bytes;
+        uint64_t made_at_ms;
+        uint32_t timeout_ms; /* of both attempts */
+    } restart;
     void *state; /* of a method with several steps; see call_keep */
     size_t state_bytes;
     union {

@@ -55,12 +55,19 @@ static bool arrival_time_set(struct call *call, const ProtobufCMessage *input)
         call->options.call.made_at_ms = now_ms - waited_ms + HTTP_ARRIVAL_ERROR_MS;
         return true;
     }
-    if (call->method->repeat == REPEAT_STAMP) {
+    struct columba_call *options = &call->options.call;
+    call->restart.timeout_ms = options->timeout_ms;
+    if (call->method->repeat == REPEAT_CALL_TIME) {
+        options->made_at_ms = now_ms;
+    } else if (now_ms == 0 || options->timeout_ms <= CONCURRENT_MAX_MS) {
         return true;
+    } else {
+        /* Above the first attempt, which may yet arrive. */
+        call->restart.made_at_ms = now_ms + 1;
+        options->timeout_ms = CONCURRENT_MAX_MS;
     }
-    call->options.call.made_at_ms = now_ms;
-    call->input = codec_encode_binary(input, &call->input_bytes);
-    return call->input != NULL || status_no_memory(&call->status);
+    call->restart.input = codec_encode_binary(input, &call->restart.input_bytes);
+    return call->restart.input != NULL || status_no_memory(&call->status);
 }
 
 bool call_time_start(struct call *call, const ProtobufCMessage *input)
@@ -75,10 +82,32 @@ bool call_time_start(struct call *call, const ProtobufCMessage *input)
     return !lacks_time || arrival_time_set(call, input);
 }
 
-bool call_time_is_concurrent(const struct call *call, const struct columba_error_info *error)
+void call_time_forbid_restart(struct call *call)
 {
-    return call->input != NULL && error->code == COLUMBA_ERROR_TOO_LATE &&
-           age_ms(call) <= CONCURRENT_MAX_MS;
+    COLUMBA_ASSERT(call->method->repeat == REPEAT_STAMP);
+    if (call->restart.input != NULL) {
+        call->options.call.timeout_ms = call->restart.timeout_ms;
+        free(call->restart.input);
+        call->restart.input = NULL;
+    }
+}
+
+bool call_time_restarts(struct call *call, const struct columba_error_info *error)
+{
+    if (call->restart.input == NULL || error->code == COLUMBA_ERROR_OK) {
+        return false;
+    }
+    const uint64_t waited_ms = age_ms(call);
+    const bool restarts =
+        call->method->repeat == REPEAT_CALL_TIME
+            ? error->code == COLUMBA_ERROR_TOO_LATE && waited_ms <= CONCURRENT_MAX_MS
+            : error->retryable && error->code != COLUMBA_ERROR_RATE_LIMITED;
+    if (!restarts || waited_ms >= call->restart.timeout_ms) {
+        return false;
+    }
+    call->options.call.made_at_ms = call->restart.made_at_ms;
+    call->options.call.timeout_ms = call->restart.timeout_ms - (uint32_t)waited_ms;
+    return true;
 }
 
 void call_time_explain(struct call *call, const struct columba_error_info *error)

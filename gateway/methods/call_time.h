@@ -7,8 +7,11 @@
  *
  * A call without the header has the time at which it reached this host, however long the gateway or
  * its way to the nodes is stalled. That time is too coarse to order calls in quick succession, and
- * no client gives up so soon. So the library chooses the time in two cases, if the call has started
- * promptly: at once for REPEAT_STAMP, and otherwise after a TOO_LATE within the first second.
+ * no client gives up within a second. So if a call starts promptly, the library may choose and
+ * raise its time during that second:
+ *
+ * - REPEAT_CALL_TIME starts with the fixed time, and again without it after an early TOO_LATE.
+ * - REPEAT_STAMP starts without it, and again with it if a second does not suffice.
  */
 #ifndef COLUMBA_GATEWAY_CALL_TIME_H
 #define COLUMBA_GATEWAY_CALL_TIME_H
@@ -22,9 +25,10 @@
 bool call_time_read(struct call *call);
 /* Gives a write without the header its time. False: it must not start; see the status. */
 bool call_time_start(struct call *call, const ProtobufCMessage *input);
-/* True: the call has lost to a concurrent one, and must start again from `input`, without a time.
- */
-bool call_time_is_concurrent(const struct call *call, const struct columba_error_info *error);
+/* For a write that must not run twice. Call it before you pass the options to the library. */
+void call_time_forbid_restart(struct call *call);
+/* True: the call must start again from `restart.input`, with the options that this has set. */
+bool call_time_restarts(struct call *call, const struct columba_error_info *error);
 /* After TOO_LATE, makes the status name the time to use. */
 void call_time_explain(struct call *call, const struct columba_error_info *error);
 

@@ -21,6 +21,7 @@ MAY_BE_EMPTY = """
     ListTables.cursor ListPartitions.cursor GetTableStats.cursor ClearTable.cursor
     ListConversations.cursor ListUsers.cursor ScanRecords.cursor Erase.cursor
 """
+PARAMETERS = "conversation toUser user messageId link reportId version bytes dryRun"
 LENGTH_DELIMITED = 2
 server = User(None, did=None, scope="columba:backend", service=BACKEND)
 
@@ -35,7 +36,9 @@ class Sample(NamedTuple):
 
 def encoded(number: int, payload: bytes) -> bytes:
     tag = number << 3 | LENGTH_DELIMITED
-    return bytes([tag] if tag < 128 else [tag & 127 | 128, tag >> 7]) + bytes([len(payload)]) + payload
+    return (
+        bytes([tag] if tag < 128 else [tag & 127 | 128, tag >> 7]) + bytes([len(payload)]) + payload
+    )
 
 
 def samples(message: str) -> Iterator[Sample]:
@@ -48,22 +51,30 @@ def samples(message: str) -> Iterator[Sample]:
         empty = {} if kind in MESSAGES else ""
         if is_list:
             yield Sample(field, {name: []}, None)
-        yield Sample(field, {name: [empty] if is_list else empty}, encoded(int(number), b""), bool(is_list))
+        yield Sample(
+            field, {name: [empty] if is_list else empty}, encoded(int(number), b""), bool(is_list)
+        )
         for inner in samples(kind) if kind in MESSAGES else []:
             # A sibling keeps the nested message itself from being empty.
-            sibling, its_bytes = {"Attribute": ({"name": "n", "value": "v"}, b"\x0a\x01n\x12\x01v"),
-                                  "Column": ({"rule": 1}, b"\x20\x01"),
-                                  "Condition": ({"presence": 1}, b"\x08\x01"),
-                                  "RowChange": ({"action": 1}, b"\x18\x01")}[kind]
+            sibling, its_bytes = {
+                "Attribute": ({"name": "n", "value": "v"}, b"\x0a\x01n\x12\x01v"),
+                "Column": ({"rule": 1}, b"\x20\x01"),
+                "Condition": ({"presence": 1}, b"\x08\x01"),
+                "RowChange": ({"action": 1}, b"\x18\x01"),
+            }[kind]
             value = sibling | inner.json
-            yield inner._replace(json={name: [value] if is_list else value},
-                                 binary=inner.binary and encoded(int(number), its_bytes + inner.binary))
+            yield inner._replace(
+                json={name: [value] if is_list else value},
+                binary=inner.binary and encoded(int(number), its_bytes + inner.binary),
+            )
 
 
 class EmptyValues(Case):
     def test_every_field_of_every_method(self) -> None:
         allowed = set()
-        for service, body in re.findall(r"^service (\w+) \{(.*?)^\}", SCHEMAS, re.MULTILINE | re.DOTALL):
+        for service, body in re.findall(
+            r"^service (\w+) \{(.*?)^\}", SCHEMAS, re.MULTILINE | re.DOTALL
+        ):
             bearer = server.token if service == "BackendService" else token(sub=unique("ann"))
             for method, request in re.findall(r"rpc (\w+)\((\w+)\)", body):
                 for sample in samples(request):
@@ -77,7 +88,9 @@ class EmptyValues(Case):
         verdicts = set()
         for kind, body in ("json", json.dumps(sample.json)), ("proto", sample.binary):
             if body is not None:
-                response = post(method, body, bearer, {"Content-Type": f"application/{kind}"}, service)
+                response = post(
+                    method, body, bearer, {"Content-Type": f"application/{kind}"}, service
+                )
                 verdicts.add(response.status != 400 or rejection.encode() not in response.body)
         self.assertEqual(len(verdicts), 1, (method, sample))
         return verdicts.pop()
@@ -86,30 +99,49 @@ class EmptyValues(Case):
         ann = User(unique("ann"))
         ann.call("UpdateProfile", fields=[{"name": "city", "value": "Lima"}])
         ann.call("UpdateProfile", fields=[], clearFields=True)
-        self.assertEqual(ann.call("GetProfiles", users=[ann.name])["profiles"], [{"user": ann.name}])
+        self.assertEqual(
+            ann.call("GetProfiles", users=[ann.name])["profiles"], [{"user": ann.name}]
+        )
 
     def test_deleting_everything_needs_its_own_word(self) -> None:
         partition = {"table": "empty", "partition": unique("partition")}
         row, columns = partition | {"row": "r"}, [{"name": "c", "text": "1"}]
-        for method, place, part in [("DeleteRow", row, {"columns": [{"name": "c"}]}),
-                                    ("DeleteRows", partition, {"start": "a"})]:
+        for method, place, part in [
+            ("DeleteRow", row, {"columns": [{"name": "c"}]}),
+            ("DeleteRows", partition, {"start": "a"}),
+        ]:
             server.call("PutRow", **row, columns=columns)
             for fields in {}, part | {"all": True}:
-                self.assert_error(server.ask(method, **place, **fields), 400, "invalid_argument", "`all`")
+                self.assert_error(
+                    server.ask(method, **place, **fields), 400, "invalid_argument", "`all`"
+                )
             self.assertIn("row", server.call("GetRow", **row))
             server.call(method, **place, all=True)
             self.assertEqual(server.call("GetRow", **row), {})
 
     def test_a_condition_that_demands_nothing_is_empty(self) -> None:
-        put = {"table": "empty", "partition": "p", "row": "r", "columns": [{"name": "c", "text": "1"}]}
+        put = {
+            "table": "empty",
+            "partition": "p",
+            "row": "r",
+            "columns": [{"name": "c", "text": "1"}],
+        }
         for condition in {"presence": "ROW_PRESENCE_UNSPECIFIED"}, {"has": None}:
-            self.assert_error(server.ask("PutRow", **put, condition=condition), 400, "invalid_argument",
-                              "condition: is empty")
+            self.assert_error(
+                server.ask("PutRow", **put, condition=condition),
+                400,
+                "invalid_argument",
+                "condition: is empty",
+            )
 
     def test_every_parameter_of_a_file_request(self) -> None:
         headers = {"Authorization": f"Bearer {token()}"}
-        for name in "conversation toUser user messageId link reportId version bytes dryRun".split():
+        for name in PARAMETERS.split():
             for query in f"{name}=", name:
                 for body in None, b"file":
-                    self.assert_error(fetch(f"/files?{query}", body, headers), 400, "invalid_argument",
-                                      f"{name}: is empty")
+                    self.assert_error(
+                        fetch(f"/files?{query}", body, headers),
+                        400,
+                        "invalid_argument",
+                        f"{name}: is empty",
+                    )

@@ -108,6 +108,11 @@ class Call:
 
         return eventually(final_response)
 
+    def send_without_time(self, connection: HTTPConnection) -> None:
+        token, path = self.caller.token, self.caller.service + self.method
+        headers = {"Content-Type": "application/json", "Authorization": f"Bearer {token}"}
+        connection.request("POST", path, json.dumps(self.fields), headers)
+
     def __call__(self) -> dict:
         self.begin()
         response = self.attempt()
@@ -390,9 +395,7 @@ class Repeats(Case):
                 call.begin()
                 with closing(HTTPConnection(urlsplit(gateway.url).netloc)) as held:
                     with stalled(gateway):
-                        held.request("POST", call.caller.service + method, json.dumps(call.fields),
-                                     {"Content-Type": "application/json",
-                                      "Authorization": f"Bearer {call.caller.token}"})
+                        call.send_without_time(held)
                         time.sleep(GIVE_UP_S)
                         if scenario.status != 409 or not scenario.can_be_overtaken:
                             call.attempt()
@@ -406,45 +409,59 @@ class Repeats(Case):
                 self.assertIn(response.status, {scenario.status, *[200] * may_succeed}, body)
 
     def test_a_write_without_a_time_that_stalled_nodes_delay_changes_nothing(self) -> None:
-        """The later call has a time from when the first was waiting."""
-        scenario = self.scenario("SetContact")
-        call = scenario.first
-        scenario.later.begin()
-        scenario.later.time_ms += 3000
-        self.assertEqual(scenario.later.attempt().status, 200)
-        expected = scenario.state()
-        with closing(HTTPConnection(urlsplit(URL).netloc)) as held:
-            with ExitStack() as nodes:
-                for file in CLUSTER.glob("node*/pid"):
-                    os.kill(pid := int(file.read_text().split()[0]), signal.SIGSTOP)
-                    nodes.callback(os.kill, pid, signal.SIGCONT)
-                held.request("POST", call.caller.service + call.method, json.dumps(call.fields),
-                             {"Content-Type": "application/json",
-                              "Authorization": f"Bearer {call.caller.token}"})
-                time.sleep(1.1)
-            self.assertEqual(held.getresponse().status, 409)
-        self.assertEqual(scenario.state(), expected)
+        """The later call goes first, with a time from when the other is waiting."""
+        for method in (
+            "SetContact",
+            "PutRow",
+            "DeleteRow",
+            "DeleteRows",
+            "MarkRead",
+            "ClearConversation",
+        ):
+            with self.subTest(method):
+                scenario = self.scenario(method)
+                with mock.patch.object(clock, "last_ms", clock.next_ms() + 3000):
+                    scenario.later()
+                expected = scenario.state()
+                with closing(HTTPConnection(urlsplit(URL).netloc)) as held:
+                    with ExitStack() as nodes:
+                        for file in CLUSTER.glob("node*/pid"):
+                            os.kill(pid := int(file.read_text().split()[0]), signal.SIGSTOP)
+                            nodes.callback(os.kill, pid, signal.SIGCONT)
+                        scenario.first.send_without_time(held)
+                        time.sleep(1.1)
+                    response = held.getresponse()
+                    self.assertIn(response.status, (200, 409), response.read())
+                self.assertEqual(scenario.state(), expected)
 
     def test_a_write_in_the_same_millisecond_is_not_lost(self) -> None:
         """Two writes without a time can get the same one."""
         for method in writes():
             with self.subTest(method):
                 scenario = self.scenario(method)
-                if scenario.status == 409 and scenario.state and scenario.can_be_overtaken \
-                        and method != "ClearTable":
+                if (
+                    scenario.status == 409
+                    and scenario.state
+                    and scenario.can_be_overtaken
+                    and method != "ClearTable"
+                ):
                     scenario.first()
                     between = scenario.state()
                     scenario.later.begin()
                     scenario.later.time_ms = scenario.first.time_ms
                     status = scenario.later.attempt().status
-                    self.assertIn((status, scenario.state() == between), [(200, False), (409, True)])
+                    self.assertIn(
+                        (status, scenario.state() == between), [(200, False), (409, True)]
+                    )
 
     def test_a_prompt_write_without_a_time_overwrites_one_from_a_fast_clock(self) -> None:
         def overwrites() -> bool:
             ann, ahead = User(unique("ann")), {CALL_TIME: str(clock.next_ms() + 3000)}
             post("UpdateProfile", '{"displayName": "fast"}', ann.token, ahead)
             ann.attempt("UpdateProfile", displayName="plain")
-            return ann.call("GetProfiles", users=[ann.name])["profiles"][0]["displayName"] == "plain"
+            return (
+                ann.call("GetProfiles", users=[ann.name])["profiles"][0]["displayName"] == "plain"
+            )
 
         eventually(overwrites)
 
