@@ -266,8 +266,8 @@ const struct tool_command ctl_command_table[] = {
         .name = "erase",
         .run = erase_command,
         .summary = "erase a user or a conversation permanently",
-        .usage = "user NAME [--messages] [--background] --yes\n"
-                 "conversation NAME [--background] --yes\n"
+        .usage = "user NAME [--messages] [--background] [--allow-unknown] --yes\n"
+                 "conversation NAME [--background] [--allow-unknown] --yes\n"
                  "status user NAME [--messages]\n"
                  "status conversation NAME\n"
                  "sweep",

@@ -17,10 +17,17 @@
 
 #define HINT_POLL_MS 200
 
-static void counts_add(json_t *sums, json_t *counts)
+struct outcome {
+    json_t *sums;
+    bool has_traces; /* some node had data of the subject, or tombstones of an earlier erasure */
+};
+
+static void counts_add(struct outcome *outcome, json_t *counts)
 {
+    json_t *sums = outcome->sums;
     const char *name;
     json_t *count;
+    outcome->has_traces |= json_object_del(counts, "no_trace") != 0 && json_object_size(counts) > 0;
     json_object_foreach(counts, name, count)
     {
         const json_int_t sum = json_integer_value(json_object_get(sums, name));
@@ -29,12 +36,12 @@ static void counts_add(json_t *sums, json_t *counts)
 }
 
 /* Waits until the next step is due. A failure has been reported. */
-static enum columba_error_code step_await(struct tool *tool, json_t *sums,
+static enum columba_error_code step_await(struct tool *tool, struct outcome *outcome,
                                           const struct columba_erase_progress *progress)
 {
     json_t *counts = json_loads(progress->counts, 0, NULL);
     const bool has_finished = progress->is_done || json_object_size(counts) > 0;
-    counts_add(sums, counts);
+    counts_add(outcome, counts);
     json_decref(counts);
     if (has_finished) {
         return COLUMBA_ERROR_OK;
@@ -55,7 +62,7 @@ static enum columba_error_code step_await(struct tool *tool, json_t *sums,
 }
 
 static enum columba_error_code order_run(struct tool *tool, struct columba_erase_order order,
-                                         json_t *sums)
+                                         struct outcome *outcome)
 {
     struct columba_future *step = NULL;
     enum columba_error_code code = COLUMBA_ERROR_OK;
@@ -72,7 +79,7 @@ static enum columba_error_code order_run(struct tool *tool, struct columba_erase
         order.cursor = progress->cursor;
         order.cursor_bytes = progress->cursor_bytes;
         is_done = progress->is_done;
-        code = step_await(tool, sums, progress);
+        code = step_await(tool, outcome, progress);
     }
     columba_future_destroy(step);
     return code;
@@ -135,7 +142,8 @@ static void departed_warn(struct tool *tool)
     columba_future_destroy(future);
 }
 
-static enum tool_exit erase_everywhere(struct tool *tool, struct columba_erase_order order)
+static enum tool_exit erase_everywhere(struct tool *tool, struct columba_erase_order order,
+                                       bool allows_unknown)
 {
     enum tool_exit result;
     (void)wait_has_expired(tool);
@@ -143,10 +151,19 @@ static enum tool_exit erase_everywhere(struct tool *tool, struct columba_erase_o
         return result;
     }
     json_t *counts = json_object();
-    const enum columba_error_code code = order_run(tool, order, counts);
+    struct outcome outcome = {.sums = counts};
+    const enum columba_error_code code = order_run(tool, order, &outcome);
+    if (code == COLUMBA_ERROR_OK && !outcome.has_traces && !allows_unknown) {
+        tool_say(tool,
+                 "no node has or had data of this %s: check the name and --keyspace, or "
+                 "pass --allow-unknown",
+                 order.user != NULL ? "user" : "conversation");
+        json_decref(counts);
+        return TOOL_FAILED;
+    }
     if (code == COLUMBA_ERROR_UNAVAILABLE && json_object_size(counts) == 0) {
         order.is_partial = true;
-        (void)order_run(tool, order, counts);
+        (void)order_run(tool, order, &outcome);
     }
     if (code == COLUMBA_ERROR_OK) {
         departed_warn(tool);
@@ -224,11 +241,14 @@ enum tool_exit erase_command(struct tool *tool, int argc, const char **argv)
     int with_messages = 0;
     int is_confirmed = 0;
     int is_background = 0;
+    int allows_unknown = 0;
     const struct poptOption table[] = {
         {"messages", 0, POPT_ARG_NONE, &with_messages, 0,
          "also erase the messages that the user sent", NULL},
         {"background", 0, POPT_ARG_NONE, &is_background, 0,
          "hide the data and return; a later sweep completes it", NULL},
+        {"allow-unknown", 0, POPT_ARG_NONE, &allows_unknown, 0,
+         "succeed even if no node ever had data of that name", NULL},
         {"yes", 0, POPT_ARG_NONE, &is_confirmed, 0, "confirm; an erasure cannot be undone", NULL},
         POPT_TABLEEND,
     };
@@ -252,5 +272,5 @@ enum tool_exit erase_command(struct tool *tool, int argc, const char **argv)
                           "an erasure cannot be undone, not even by a restore: confirm with --yes");
     }
     return is_status || is_background ? queue_call(tool, &order, is_status)
-                                      : erase_everywhere(tool, order);
+                                      : erase_everywhere(tool, order, allows_unknown != 0);
 }

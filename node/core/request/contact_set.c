@@ -101,7 +101,7 @@ static void contact_known(struct core *core, struct op *op)
         op_finish(core, op);
         return;
     }
-    if (contact_found(op, &set->other).is_erased) {
+    if (contact_found_erasure(op, &set->user) || contact_found(op, &set->other).is_erased) {
         op_refuse(core, op, ERR_NOT_ALLOWED, "this user was erased: use a new name");
         return;
     }

@@ -7,6 +7,7 @@
 #include "base/name.h"
 #include "node/core/coordinator/call_order.h"
 #include "node/core/coordinator/levels.h"
+#include "node/core/coordinator/members/contact.h"
 #include "node/core/coordinator/members/backend_check.h"
 #include "node/core/coordinator/read/read_one.h"
 #include "node/core/coordinator/rows/file_check.h"
@@ -16,6 +17,8 @@
 #include "node/core/request/table.h"
 #include "node/core/state.h"
 #include "node/store/row/erased.h"
+
+static const char erased_text[] = "this user was erased: use a new name";
 
 struct profile_set {
     struct id user;
@@ -74,7 +77,7 @@ static void stored_read(struct core *core, struct op *op)
     }
     const struct slice row = read_first_row(op);
     if (row_is_erased(row)) {
-        op_refuse(core, op, ERR_NOT_ALLOWED, "this user was erased: use a new name");
+        op_refuse(core, op, ERR_NOT_ALLOWED, erased_text);
         return;
     }
     if (!call_order_stamp_cells(core, op, &set->call, row, set->cells, set->count)) {
@@ -101,6 +104,18 @@ static void stored_ask(struct core *core, struct op *op)
     const struct profile_set *set = op->request;
     read_user_row(core, op, &set->user, TABLE_USER, NULL, level_for_loading(core, op, &set->user),
                   stored_read);
+}
+
+static void name_read(struct core *core, struct op *op)
+{
+    const struct profile_set *set = op->request;
+    if (op->status.error != COLUMBA_OK) {
+        op_finish(core, op);
+    } else if (contact_found_erasure(op, &set->user)) {
+        op_refuse(core, op, ERR_NOT_ALLOWED, erased_text);
+    } else {
+        stored_ask(core, op);
+    }
 }
 
 /* False: no memory. */
@@ -164,5 +179,5 @@ void request_profile_set(struct core *core, const struct event *event)
         op_refuse(core, op, ERR_NO_MEMORY, NULL);
         return;
     }
-    stored_ask(core, op);
+    contact_read(core, op, &user, &user, level_for_loading(core, op, &user), name_read);
 }

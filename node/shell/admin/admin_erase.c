@@ -97,6 +97,9 @@ static void counts_respond(const struct call *call)
     json_object_set_new(counts, text, json_integer((json_int_t)sweep->counts[ERASED_##name]));
     ERASE_COUNTS(X)
 #undef X
+    if (!sweep->has_traces) { /* 0, so that it changes no sum */
+        json_object_set_new(counts, "no_trace", json_integer(0));
+    }
     answer_json(call->node, call->request, counts);
 }
 

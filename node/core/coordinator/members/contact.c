@@ -60,3 +60,16 @@ bool contact_found_block(const struct op *op, const struct id *other)
     const struct contact contact = contact_found(op, other);
     return contact.rule == CONTACT_BLOCKED && !contact.is_stranger;
 }
+
+bool contact_found_erasure(const struct op *op, const struct id *user)
+{
+    struct packed_reader reader;
+    struct packed_row row;
+    bool is_erased = false;
+    packed_reader_init(&reader, op->read->packed);
+    while (packed_reader_next(&reader, &row)) {
+        is_erased |=
+            slice_equal(row.clustering, slice_of(user->bytes, ID_BYTES)) && row_is_erased(row.row);
+    }
+    return is_erased;
+}

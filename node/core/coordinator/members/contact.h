@@ -22,6 +22,8 @@ void contact_read(struct core *core, struct op *op, const struct id *user, const
 struct contact contact_found(const struct op *op, const struct id *other);
 /* Has the user blocked the other by name? */
 bool contact_found_block(const struct op *op, const struct id *other);
+/* Was the user whose contacts were read erased (task/cleanup/erasure_mark.h)? */
+bool contact_found_erasure(const struct op *op, const struct id *user);
 /* What one stored row says. */
 struct contact contact_of_row(struct slice row);
 

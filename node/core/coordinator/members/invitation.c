@@ -21,15 +21,19 @@
 struct invitations {
     struct parts parts;
     uint32_t next; /* of the subjects */
-    const struct act_subject *blocker;
+    struct act_verdict refusal;
     struct message_status failure;
     op_next *done;
 };
 
+static bool is_unchecked(const struct act *act, const struct act_subject *subject)
+{
+    return !subject->is_willing && act_changes(act, subject);
+}
+
 static bool is_invited(const struct act *act, const struct act_subject *subject)
 {
-    return !subject->is_willing && act_changes(act, subject) &&
-           !id_equal(&subject->user, &act->actor);
+    return act->by.size > 0 && is_unchecked(act, subject) && !id_equal(&subject->user, &act->actor);
 }
 
 /* ---- one user ---- */
@@ -90,12 +94,19 @@ static void contact_known(struct core *core, struct op *part)
         invitation_end(core, part);
         return;
     }
-    enum contact_rule rule = contact_found(part, &op->act->actor).rule;
-    if (rule == CONTACT_UNSET) {
-        invitation_end(core, part);
-    } else if (rule == CONTACT_BLOCKED) {
-        op->act->invitations->blocker = subject_of(op, part);
+    const struct act_subject *subject = subject_of(op, part);
+    const bool is_erased = contact_found_erasure(part, &subject->user);
+    const enum contact_rule rule =
+        is_invited(op->act, subject) ? contact_found(part, &op->act->actor).rule : CONTACT_UNSET;
+    if (is_erased || rule == CONTACT_BLOCKED) {
+        op->act->invitations->refusal =
+            (struct act_verdict){.error = ERR_NOT_ALLOWED,
+                                 .text = is_erased ? "was erased, and the name cannot be used again"
+                                                   : "does not accept conversations from this user",
+                                 .about = subject};
         part_end(core, part);
+    } else if (rule == CONTACT_UNSET) {
+        invitation_end(core, part);
     } else {
         mark_write(core, op, part, &subject_of(op, part)->user, rule == CONTACT_ASKS,
                    invitation_end);
@@ -109,8 +120,8 @@ static bool invitation_begin(struct core *core, struct op *op, uint32_t index)
     const struct id *user = &act->subjects[index].user;
     struct op *part = part_begin(core, op, &act->invitations->parts, index, sizeof(struct part));
     if (part != NULL) {
-        contact_read(core, part, user, &act->actor, level_for_loading(core, op, user),
-                     contact_known);
+        contact_read(core, part, user, act->by.size > 0 ? &act->actor : user,
+                     level_for_loading(core, op, user), contact_known);
     }
     return part != NULL;
 }
@@ -127,7 +138,7 @@ static void some_begin(struct core *core, struct op *op)
     uint32_t room = share < AT_ONCE_MAX ? share : AT_ONCE_MAX;
     parts_begin(&all->parts, invitations_next);
     for (; room > 0 && all->next < act->subject_count; all->next++) {
-        if (!is_invited(act, &act->subjects[all->next])) {
+        if (!is_unchecked(act, &act->subjects[all->next])) {
             continue;
         }
         if (!invitation_begin(core, op, all->next)) {
@@ -143,11 +154,8 @@ static void some_begin(struct core *core, struct op *op)
 static void invitations_next(struct core *core, struct op *op)
 {
     struct invitations *all = op->act->invitations;
-    if (all->blocker != NULL) {
-        const struct act_verdict blocked = {.error = ERR_NOT_ALLOWED,
-                                            .text = "does not accept conversations from this user",
-                                            .about = all->blocker};
-        act_refuse(core, op, &blocked);
+    if (all->refusal.error != COLUMBA_OK) {
+        act_refuse(core, op, &all->refusal);
     } else if (all->failure.error != COLUMBA_OK) {
         op->status = all->failure;
         op_finish(core, op);
@@ -172,11 +180,12 @@ static bool invitations_count(struct core *core, struct op *op)
 void invitations_check(struct core *core, struct op *op, op_next *next)
 {
     struct act *act = op->act;
-    if (act->kind != ACT_ADD || act->by.size == 0 || core->config.ignores_contacts) {
+    /* An import has left erased users out. */
+    if (act->kind != ACT_ADD || act_is_of_the_past(act) || core->config.ignores_contacts) {
         next(core, op);
         return;
     }
-    if (!invitations_count(core, op)) {
+    if (act->by.size > 0 && !invitations_count(core, op)) {
         return;
     }
     act->invitations = op_allocate(op, sizeof(*act->invitations));

@@ -5,6 +5,8 @@
  *   for each, some side by side: contact read --blocked--> the whole act is refused
  *                                   |--asks--> the inbox row is marked as a message request
  *
+ * The same read finds that a user was erased, so it is made for a backend's act too.
+ *
  * The mark is durable before the act is written, so no message comes ahead of it. Where the act
  * then fails, the row has nothing else and is on no list. What cannot be read or marked fails the
  * act.

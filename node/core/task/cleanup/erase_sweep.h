@@ -58,6 +58,7 @@ struct erase_sweep {
     struct slice unswept; /* its rows from `next` on; empty: the next step reads */
 
     bool has_found;
+    bool has_traces;   /* of a subject, other than the mark that this erasure has written */
     bool has_messages; /* of a subject, whether or not they were erased before */
     uint64_t rows;     /* that were passed */
     uint64_t counts[ERASE_COUNT_KINDS];

@@ -41,35 +41,85 @@ static struct row_key key_of(struct id subject, uint8_t scope)
     return key;
 }
 
+static struct row_key name_key_of(const struct id *user)
+{
+    struct row_key key = {.token = token_of_partition(PARTITION_USER, user),
+                          .partition = *user,
+                          .table = TABLE_CONTACT,
+                          .clustering_size = ID_BYTES};
+    memcpy(key.clustering, user->bytes, ID_BYTES);
+    return key;
+}
+
+bool erasure_mark_is_of_name(const struct row_key *key)
+{
+    return key->table == TABLE_CONTACT &&
+           memcmp(key->clustering, key->partition.bytes, ID_BYTES) == 0;
+}
+
 size_t erasure_marks(const struct erasure *erasure, struct row_key out_keys[ERASURE_MARKS_MAX])
 {
-    const size_t count = erasure->scope == ERASE_USER_AND_MESSAGES ? 2 : 1;
-    out_keys[0] = key_of(erasure->subject, ERASE_USER);
-    out_keys[count - 1] = key_of(erasure->subject, erasure->scope);
+    size_t count = 0;
+    if (erasure->scope == ERASE_USER_AND_MESSAGES) {
+        out_keys[count++] = key_of(erasure->subject, ERASE_USER);
+    }
+    out_keys[count++] = key_of(erasure->subject, erasure->scope);
+    if (erasure->scope != ERASE_CONVERSATION) {
+        out_keys[count++] = name_key_of(&erasure->subject);
+    }
     return count;
 }
 
-void erasure_marks_write(struct core *core, struct op *op, const struct erasure *erasure,
-                         op_next *next)
-{
+struct marking {
     struct row_key keys[ERASURE_MARKS_MAX];
-    const size_t count = erasure_marks(erasure, keys);
-    uint8_t *buffer = op_allocate(op, count * MARK_BYTES);
-    if (buffer == NULL) {
-        op->status.error = ERR_NO_MEMORY;
-        next(core, op);
+    size_t count;
+    size_t written;
+    void *request; /* the caller's op->request */
+    op_next *next;
+};
+
+/* One write for each partition. */
+static void marks_continue(struct core *core, struct op *op)
+{
+    struct marking *marking = op->request;
+    const bool has_more = op->status.error == COLUMBA_OK && marking->written < marking->count;
+    uint8_t *buffer = has_more ? op_allocate(op, ERASURE_MARKS_MAX * MARK_BYTES) : nullptr;
+    if (buffer == nullptr) {
+        op->status.error = has_more ? ERR_NO_MEMORY : op->status.error;
+        op->request = marking->request;
+        marking->next(core, op);
         return;
     }
-    struct writer packed = writer_of(buffer, count * MARK_BYTES);
-    for (size_t i = 0; i < count; i++) {
-        const struct packed_row row = {keys[i].table, slice_of(keys[i].clustering, ID_BYTES),
+    const struct id *id = &marking->keys[marking->written].partition;
+    struct writer packed = writer_of(buffer, ERASURE_MARKS_MAX * MARK_BYTES);
+    for (; marking->written < marking->count &&
+           id_equal(&marking->keys[marking->written].partition, id);
+         marking->written++) {
+        const struct row_key *key = &marking->keys[marking->written];
+        const struct packed_row row = {key->table, slice_of(key->clustering, ID_BYTES),
                                        row_erased()};
         packed_row_write(&packed, &row);
     }
     COLUMBA_ASSERT(!packed.failed);
     const struct message_write write = {.packed = writer_done(&packed), .is_repair = true};
-    const struct partition partition = partition_user(&core->cluster, &keys[0].partition);
-    write_start(core, op, &partition, &write, CONSISTENCY_QUORUM, next);
+    const struct partition partition = partition_user(&core->cluster, id);
+    write_start(core, op, &partition, &write, CONSISTENCY_QUORUM, marks_continue);
+}
+
+void erasure_marks_write(struct core *core, struct op *op, const struct erasure *erasure,
+                         op_next *next)
+{
+    struct marking *marking = op_allocate(op, sizeof(*marking));
+    if (marking == nullptr) {
+        op->status.error = ERR_NO_MEMORY;
+        next(core, op);
+        return;
+    }
+    *marking = (struct marking){.request = op->request, .next = next};
+    marking->count = erasure_marks(erasure, marking->keys);
+    op->request = marking;
+    op->status.error = COLUMBA_OK;
+    marks_continue(core, op);
 }
 
 bool erasure_lookup_init(struct op *op, struct erasure_lookup *lookup, uint16_t keyspace,

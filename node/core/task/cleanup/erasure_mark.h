@@ -5,6 +5,10 @@
  * All marks of a keyspace are in one partition, so that a request needs one read for a thousand
  * subjects. They are tombstones of devices, of a user that no valid name denotes: every release
  * that can erase stores, repairs and backs them up, and no listing or export shows them.
+ *
+ * An erased user has one more mark, so that nobody takes the name and loses it to a late erasure:
+ * a tombstone on the rule for strangers (members/contact.h). It is in the user's own partition,
+ * which everybody who adds the user to a conversation reads.
  */
 #ifndef COLUMBA_NODE_CORE_TASK_ERASURE_MARK_H
 #define COLUMBA_NODE_CORE_TASK_ERASURE_MARK_H
@@ -13,10 +17,11 @@
 #include "node/core/task/cleanup/erasure.h"
 
 /* Erasing a user with their messages also leaves the mark of ERASE_USER. */
-#define ERASURE_MARKS_MAX 2u
+#define ERASURE_MARKS_MAX 3u
 
-/* Returns how many marks the erasure leaves, in ascending order. Each row is row_erased(). */
+/* Returns how many marks the erasure leaves. Each row is row_erased(). */
 size_t erasure_marks(const struct erasure *erasure, struct row_key out_keys[ERASURE_MARKS_MAX]);
+bool erasure_mark_is_of_name(const struct row_key *key);
 /* At QUORUM. `next` is called with op->status. */
 void erasure_marks_write(struct core *core, struct op *op, const struct erasure *erasure,
                          op_next *next);

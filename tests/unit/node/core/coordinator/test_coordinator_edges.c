@@ -166,7 +166,8 @@ static void nobody_is_looked_up_of_whom_the_members_at_hand_or_one_replica_say_e
     done(N1, setting("club", "", (struct message_conversation_set){.may_send = ADMINS_MAY}));
     counts_reset();
     done(N1, creating("news", "", crowd(5)));
-    assert_int_equal(world.sent[MESSAGE_READ], 1); /* is it there? */
+    assert_int_equal(world.sent[MESSAGE_READ], 1 + 5); /* is it there, and was a user erased? */
+    counts_reset();
     stage_clocks_jump(world.stage, CALM_MS);
     done(N1, REQUEST(TYPING, .typing = {CLUB, TEXT("ben")}));
     for (unsigned i = 0; i < 5; i++) {
@@ -174,7 +175,7 @@ static void nobody_is_looked_up_of_whom_the_members_at_hand_or_one_replica_say_e
         done(N2, at_level(CONSISTENCY_ONE, sending("news", name_of(i), "hello")));
     }
     assert_int_equal(world.reads_of[TABLE_CONTACT], 1); /* whom has the typist blocked? */
-    assert_int_equal(world.sent[MESSAGE_READ], 3);      /* with the typist's check of the version */
+    assert_int_equal(world.sent[MESSAGE_READ], 2);      /* with the typist's check of the version */
 }
 
 static void sixteen_conversations_at_once_are_each_read_once_and_the_latest_stay_at_hand(

@@ -263,13 +263,14 @@ static struct way of_messages(unsigned number)
 static struct way of_acts(unsigned number)
 {
     const struct way ways[] = {
-        {creating("new", "ann", "dan"), "conversation/w contact/w INBOX/k INBOX/a INBOX/a "
-                                        "contact/w contact/w CONVERSATION/a contact/w? contact/w? "
-                                        "conversation/k+ conversation/k+"},
+        {creating("new", "ann", "dan"),
+         "conversation/w contact/w contact/w INBOX/k INBOX/a INBOX/a "
+         "contact/w contact/w CONVERSATION/a contact/w? contact/w? "
+         "conversation/k+ conversation/k+"},
         {acting(ACT_ADD, "club", "ann", "dan"), "conversation/w member/w contact/w INBOX/k "
                                                 "CONVERSATION/a conversation/k+ conversation/k+"},
         {acting(ACT_ADD, "club", "", "cid dan"),
-         "conversation/w member/w CONVERSATION/a conversation/k+"},
+         "conversation/w member/w contact/w contact/w CONVERSATION/a conversation/k+"},
         {acting(ACT_ADD, "news", "", "dan"), "conversation/w member/w CONVERSATION/a"},
         {acting(ACT_ADD, "club", "", "ben"),
          "conversation/w member/w CONVERSATION/a contact/w? contact/w?"},

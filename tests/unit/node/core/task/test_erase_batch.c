@@ -228,12 +228,14 @@ static void subject_writes_late(void)
         token = partition_conversation(&race_core(world, 0)->cluster, &id).token;
     }
     uint8_t content[CONTENT_BYTES];
+    race_core(world, 0)->config.ignores_contacts = true; /* as if it had read before the mark */
     call(&(struct message){.type = MESSAGE_CONVERSATION_CREATE,
                            .conversation_create = {.name = slice_of_text(name),
                                                    .members = members,
                                                    .member_count = 2,
                                                    .by = members[0].name,
                                                    .consistency = CONSISTENCY_QUORUM}});
+    race_core(world, 0)->config.ignores_contacts = false;
     call(&(struct message){.type = MESSAGE_SEND,
                            .send = {id, message_id_make(race_unix_ms(world), 1, &sender),
                                     content_of("mallory", SECRET " late", content),
