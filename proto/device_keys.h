@@ -5,6 +5,9 @@
 #include "proto/sharing.h"
 
 #define DEVICE_KEYS_COLUMN "device"
+/* In the rows that nodes write: the user's id, by which a restore and an import recognise the row.
+ */
+#define DEVICE_KEYS_USER_COLUMN "user"
 #define DEVICE_KEYS_SECRET_COLUMN "secret"
 /* The row key of a pin: the public key and a zero, so that it sorts before the key's bindings. */
 #define DEVICE_KEYS_PIN_BYTES 33U

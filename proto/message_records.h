@@ -26,14 +26,16 @@ struct message_records_read {
     uint32_t consistency;
     bool is_stream; /* records that changed, instead of all */
     uint64_t part;
-    uint64_t parts;  /* of the stream (record_part_of); 0: it is read whole */
-    bool with_names; /* of the rows' partitions */
+    uint64_t parts;    /* of the stream (record_part_of); 0: it is read whole */
+    bool with_names;   /* of the rows' partitions */
+    bool with_unlinks; /* among all types: a client of 0.6.0 rejects a page that has one */
 };
 #define RECORDS_READ_FIELDS(F)                                                                     \
     F(BYTES, position)                                                                             \
     F(U64, types)                                                                                  \
     F(U32, limit)                                                                                  \
-    F(U32, consistency) F(BOOL, is_stream) F(U64, part) F(U64, parts) F(BOOL, with_names)
+    F(U32, consistency)                                                                            \
+    F(BOOL, is_stream) F(U64, part) F(U64, parts) F(BOOL, with_names) F(BOOL, with_unlinks)
 
 struct message_records {
     struct slice packed;

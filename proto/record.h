@@ -6,7 +6,8 @@
  *   field   [column u8][stamp u64][expires_at_ms varint][key sized][value sized]
  *
  * Fields ascend by column and key. Types and columns have the numbers of the store's tables and
- * columns. Their names are public (docs/reference/records.md).
+ * columns, except that an unlink is a device's POSITION row. Their names are public
+ * (docs/reference/records.md).
  */
 #ifndef COLUMBA_PROTO_RECORD_H
 #define COLUMBA_PROTO_RECORD_H
@@ -49,6 +50,7 @@ enum record_form {
     X(MARK, 7, "reaction", "conversation_id", "key", BINARY)                                       \
     X(TALLY, 8, "tally", "conversation_id", "key", BINARY)                                         \
     X(USER, 16, "profile", "user_id", NULL, NONE)                                                  \
+    X(UNLINK, 17, "unlink", "user_id", "device_id", BINARY)                                        \
     X(INBOX, 19, "inbox", "user_id", "conversation_id", SCOPED_ID)                                 \
     X(POSITION, 20, "suspension", "user_id", NULL, NONE)                                           \
     X(FOLLOWED, 25, "subscription", "user_id", "conversation_id", SCOPED_ID)                       \
@@ -102,6 +104,7 @@ enum record_form {
     X(USER, AVATAR, 4, "avatar", NONE, BYTES)                                                      \
     X(USER, HIDES_PRESENCE, 5, "hides_presence", NONE, BOOL)                                       \
     X(POSITION, SUSPENDED, 6, "is_suspended", NONE, BOOL)                                          \
+    X(UNLINK, UNLINKED, 4, "unlinked_at_ms", NONE, U64)                                            \
     X(INBOX, LAST, 1, "last", NONE, ID)                                                            \
     X(INBOX, MARKER, 2, "read_up_to", NONE, ID)                                                    \
     X(INBOX, FLOOR, 3, "uncounted_up_to", NONE, ID)                                                \

@@ -254,14 +254,17 @@ static struct columba_future *page_request(struct columba_client *client,
     struct columba_future *future = call_begin(client, call, page_received);
     struct columba_records_read read;
     if (call_is_begun(future) && call_arguments(future, given, &read, sizeof(read))) {
+        /* A node of 0.6.0 rejects the bit of unlinks. */
+        const uint64_t types = read.types == record_types_all() ? 0 : read.types;
         struct message message = {.type = MESSAGE_RECORDS_READ,
-                                  .records_read = {.types = read.types,
+                                  .records_read = {.types = types,
                                                    .limit = read.limit,
                                                    .consistency = future->consistency,
                                                    .is_stream = is_stream,
                                                    .part = read.part,
                                                    .parts = read.parts,
-                                                   .with_names = true}};
+                                                   .with_names = true,
+                                                   .with_unlinks = true}};
         if (read.position == NULL ||
             position_decode(future, read.position, &message.records_read)) {
             future->first.request =

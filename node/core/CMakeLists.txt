@@ -42,6 +42,7 @@ columba_unit_test(peer_answer LIBS columba_core)
 columba_unit_test(quota LIBS columba_core)
 columba_unit_test(reading LIBS columba_core)
 columba_unit_test(message_row LIBS columba_core)
+columba_unit_test(record_row LIBS columba_core)
 columba_unit_test(recent LIBS columba_core)
 columba_unit_test(compare LIBS columba_core
     SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/support/ring_cluster.c)

@@ -103,7 +103,7 @@ static enum tool_exit run(struct follower *follower, char *types)
     enum tool_exit result;
     if (!types_parse(types, &follower->types)) {
         return tool_wrong(tool, "--types takes conversation, member, message, pin, inbox, "
-                                "profile, suspension, "
+                                "profile, suspension, unlink, "
                                 "subscription, channel, row and contact, separated by commas");
     }
     if (!tool_connect(tool, &result)) {

@@ -33,7 +33,7 @@ static bool batch_add(struct core *core, enum effect_type type, struct slice key
     COLUMBA_ASSERT((type != EFFECT_MERGE && type != EFFECT_DROP) ||
                    key.size >= KEY_PREFIX_BYTES); /* a row's */
     if (core->config.change_retention_ms != 0 && type == EFFECT_MERGE &&
-        !change_capture_add(core, key, is_import)) {
+        !change_capture_add(core, key, value, is_import)) {
         return false;
     }
     bool written = effects_write(&core->effects, type, key, value);

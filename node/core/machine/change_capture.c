@@ -1,8 +1,7 @@
 #include "node/core/machine/change_capture.h"
 
-#include "node/core/machine/suspension.h"
+#include "node/core/machine/record_type.h"
 #include "node/core/state.h"
-#include "proto/record.h"
 
 void change_capture_init(struct change_capture *capture, const struct core_config *config)
 {
@@ -12,9 +11,9 @@ void change_capture_init(struct change_capture *capture, const struct core_confi
                                        .trimmed = config->change_log.has_entries ? 0 : first};
 }
 
-bool change_capture_add(struct core *core, struct slice row_key, bool is_import)
+bool change_capture_add(struct core *core, struct slice row_key, struct slice row, bool is_import)
 {
-    if (record_type_find(row_key_table(row_key)) == NULL || key_is_of_device(row_key)) {
+    if (record_type_of_row(row_key, row) == 0) {
         return true;
     }
     const size_t size = sizeof(uint64_t) + row_key.size;

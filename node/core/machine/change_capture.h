@@ -18,6 +18,6 @@ struct change_capture {
 
 void change_capture_init(struct change_capture *capture, const struct core_config *config);
 /* False: no memory, and the row must not be written. */
-bool change_capture_add(struct core *core, struct slice row_key, bool is_import);
+bool change_capture_add(struct core *core, struct slice row_key, struct slice row, bool is_import);
 
 #endif

@@ -12,7 +12,7 @@ static inline bool suspension_has_clustering(const uint8_t clustering[ID_BYTES])
     return memcmp(clustering, suspension_device.bytes, ID_BYTES) == 0;
 }
 
-/* Is it the storage key of any other POSITION row? Those are not records. */
+/* Is it the storage key of any other POSITION row? */
 static inline bool key_is_of_device(struct slice key)
 {
     return row_key_table(key) == TABLE_POSITION &&

@@ -12,6 +12,7 @@
 #include "node/core/coordinator/rows/partition_naming.h"
 #include "node/core/coordinator/write.h"
 #include "node/core/machine/answer.h"
+#include "node/core/machine/user_bars.h"
 #include "node/core/request/begin.h"
 #include "node/core/request/table.h"
 #include "node/core/state.h"
@@ -315,6 +316,13 @@ static enum columba_error record_add(struct core *core, struct op *op, const str
     if (*problem != NULL) {
         return ERR_INVALID;
     }
+    struct small_row moved;
+    if (key_row_move(key_slice(&key), row, &moved)) {
+        key = moved.key;
+        if (!op_keep(op, small_row_slice(&moved), &row)) {
+            return ERR_NO_MEMORY;
+        }
+    }
     const struct fetch_key *added = row_fetch_add(op, key_slice(&key));
     if (added == NULL) {
         return ERR_NO_MEMORY;
@@ -328,6 +336,36 @@ static enum columba_error record_add(struct core *core, struct op *op, const str
     const struct row_key decoded = key_decode(key_slice(&key));
     erasure_candidates(&decoded, row, candidate_add, &merge->erasures);
     return COLUMBA_OK;
+}
+
+/* The request may have that row too, as a record of its own. */
+static enum columba_error companion_add(struct op *op, const struct small_row *companion)
+{
+    struct records_merge *merge = op->request;
+    struct slice versions[2];
+    const struct fetch_key *added = row_fetch_add(op, key_slice(&companion->key));
+    if (added == NULL || !op_keep(op, small_row_slice(companion), &versions[0])) {
+        return ERR_NO_MEMORY;
+    }
+    struct merge_item *item = &merge->items[added - merge->fetch.keys];
+    versions[1] = item->row;
+    return row_merge(row_key_table(added->key), versions, item->row.size > 0 ? 2 : 1, &op->arena,
+                     &item->row);
+}
+
+/* A suspension and an unlink each write a second row, which no record carries into another
+ * keyspace. */
+static enum columba_error companions_add(struct op *op)
+{
+    const struct records_merge *merge = op->request;
+    enum columba_error error = COLUMBA_OK;
+    for (uint32_t i = 0, count = merge->fetch.count; i < count && error == COLUMBA_OK; i++) {
+        struct small_row companion;
+        if (bar_companion_make(merge->fetch.keys[i].key, merge->items[i].row, &companion)) {
+            error = companion_add(op, &companion);
+        }
+    }
+    return error;
 }
 
 static enum columba_error name_add(struct core *core, struct op *op, struct slice name,
@@ -380,7 +418,7 @@ void request_records_merge(struct core *core, const struct event *event)
     }
     struct records_merge *merge = op->request;
     struct reader names = reader_of(request->names);
-    const uint32_t limit = reader_left(&names) > 0 ? 2 * count : count;
+    const uint32_t limit = 2 * count; /* a record has a name or a companion, at most */
     merge->items = op_allocate(op, 2 * (size_t)limit * sizeof(*merge->items));
     const bool has_memory =
         merge->items != NULL && row_fetch_init(op, limit) &&
@@ -393,6 +431,7 @@ void request_records_merge(struct core *core, const struct event *event)
     while (error == COLUMBA_OK && record_next(&reader, &record)) {
         error = record_add(core, op, &record, event->request.keyspace, &problem);
     }
+    error = error == COLUMBA_OK ? companions_add(op) : error;
     while (error == COLUMBA_OK && reader_left(&names) > 0) {
         error = name_add(core, op, reader_sized(&names), event->request.keyspace, &problem);
     }

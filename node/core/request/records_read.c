@@ -32,7 +32,8 @@ void request_records_read(struct core *core, const struct event *event)
     struct id in_keyspace = {{0}};
     id_keyspace_set(&in_keyspace, event->request.keyspace);
     page->keyspace = event->request.keyspace;
-    page->types = request->types == 0 ? record_types_all() : request->types;
+    const uint64_t omitted = request->with_unlinks ? 0 : table_bit(RECORD_UNLINK);
+    page->types = request->types == 0 ? record_types_all() & ~omitted : request->types;
     page->part = request->part;
     page->parts = request->parts;
     page->fetch.level = level_for_reading(core, op, &in_keyspace);

@@ -212,6 +212,10 @@ static struct message row_write(struct access_task *task, struct slice key)
                                        .value = slice_of(task->device.bytes, ID_BYTES)};
     struct writer columns = writer_of(task->columns, sizeof task->columns);
     wide_column_write(&columns, &column);
+    wide_column_write(&columns,
+                      &(struct wide_column){.kind = WIDE_LAST,
+                                            .name = slice_of_text(DEVICE_KEYS_USER_COLUMN),
+                                            .value = slice_of(task->user.bytes, ID_BYTES)});
     COLUMBA_ASSERT(!columns.failed);
     return (struct message){.type = MESSAGE_WIDE_WRITE,
                             .wide_write = {.partition = device_keys_partition(&task->user),

@@ -91,7 +91,7 @@ struct access_task {
     struct id *linked;
     uint32_t linked_count;
     uint8_t row_key[3 * ACCESS_ROW_KEY_BYTES]; /* these two belong to access_question's message */
-    uint8_t columns[64];
+    uint8_t columns[128];
 };
 
 struct access_caller {

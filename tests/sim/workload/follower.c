@@ -93,8 +93,13 @@ static bool row_compare(void *context, struct slice key, struct slice row)
         stored_row_is_over(key, row, unix_ms)) {
         return true;
     }
-    const bool is_converted = record_from_row(key, row, 0, &follower->arena, &record);
+    struct record expired;
+    const bool is_converted = record_from_row(key, row, 0, &follower->arena, &record) &&
+                              record_from_row(key, row, unix_ms, &follower->arena, &expired);
     COLUMBA_ASSERT(is_converted);
+    if (record.fields.size == 0 || !slice_equal(record.fields, expired.fields)) {
+        return true;
+    }
     if (*hash_slot(&follower->scanned, &record) != record_hash(&record)) {
         finding_add(follower, &record, "a scan differs from the store");
     }
@@ -203,7 +208,8 @@ static void step(void *context, uint64_t argument)
             .position = is_scanning(follower) ? follower->scan_position : follower->stream_position,
             .limit = (uint32_t)random_between(random, 1, is_small ? SMALL_PAGE_MAX : RECORDS_MAX),
             .consistency = follower->is_finishing ? CONSISTENCY_ALL : CONSISTENCY_QUORUM,
-            .is_stream = !is_scanning(follower)}};
+            .is_stream = !is_scanning(follower),
+            .with_unlinks = true}};
     if (!world->is_calm && follower->old_page.size > 0 && random_chance(random, MERGE_PERMILLE)) {
         request = (struct message){
             .type = MESSAGE_RECORDS_MERGE,

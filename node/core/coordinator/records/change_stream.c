@@ -1,6 +1,7 @@
 #include "node/core/coordinator/records/change_stream.h"
 
 #include "base/assert.h"
+#include "node/core/coordinator/records/record_row.h"
 #include "node/core/machine/answer.h"
 #include "node/core/state.h"
 
@@ -238,7 +239,7 @@ static void log_request(struct core *core, struct op *op, uint16_t index, enum k
     if (message != NULL) {
         message->keys_read =
             (struct message_keys_read){.source = source,
-                                       .tables = page->types,
+                                       .tables = record_tables_of(page->types),
                                        .limit = share < PAGE_MAX_ROWS ? share : PAGE_MAX_ROWS,
                                        .incarnation = stream->logs[index].incarnation,
                                        .sequence = stream->logs[index].sequence};

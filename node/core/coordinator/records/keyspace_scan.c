@@ -1,5 +1,6 @@
 #include "node/core/coordinator/records/keyspace_scan.h"
 
+#include "node/core/coordinator/records/record_row.h"
 #include "node/core/machine/answer.h"
 #include "node/core/machine/keyspace_tokens.h"
 #include "node/core/machine/partition.h"
@@ -175,7 +176,7 @@ static const struct message *request_make(struct core *core, struct op *op, uint
     }
     *message = (struct message){.type = MESSAGE_KEYS_READ,
                                 .keys_read = {.source = KEYS_OF_RANGE,
-                                              .tables = page->types,
+                                              .tables = record_tables_of(page->types),
                                               .selection = page->selection,
                                               .table_names = page->table_names,
                                               .limit = page->fetch.limit - page->fetch.wanted,

@@ -85,6 +85,9 @@ static bool row_append(struct core *core, struct op *op, struct slice row)
             op->status.error = ERR_NO_MEMORY;
             return false;
         }
+        if (record->fields.size == 0) {
+            return true;
+        }
         record->is_context = key->is_context;
         page->bytes += RECORD_HEAD_BYTES + record->key.size + record->fields.size;
         page->count++;

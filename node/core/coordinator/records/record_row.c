@@ -5,12 +5,15 @@
 #include "base/hlc.h"
 #include "base/name.h"
 #include "node/core/machine/clock.h"
-#include "node/core/machine/suspension.h"
+#include "node/core/machine/record_type.h"
+#include "node/core/machine/user_bars.h"
 #include "node/store/row/erased.h"
 #include "node/store/row/message_end.h"
 #include "proto/change.h"
 #include "proto/content.h"
 #include "proto/sharing.h"
+
+enum { TABLE_UNLINK = TABLE_DEVICE, COLUMN_UNLINK_UNLINKED = COLUMN_POSITION_UNLINKED };
 
 #define X(table, number, name, owner, key, form) _Static_assert(TABLE_##table == (number), name);
 RECORD_TYPES(X)
@@ -35,18 +38,29 @@ enum partition_kind record_partition_kind(uint8_t table)
     return table < TABLE_USER ? PARTITION_CONVERSATION : PARTITION_USER;
 }
 
-/* A stored key ends with so many zeros, the id of no device, that a record's key lacks. */
-static size_t padding_bytes(uint8_t table)
+static uint8_t table_of(uint8_t type)
 {
-    return table == TABLE_FOLLOWED || table == TABLE_POSITION ? ID_BYTES : 0;
+    return type == RECORD_UNLINK ? TABLE_POSITION : type;
+}
+
+uint64_t record_tables_of(uint64_t types)
+{
+    const uint64_t unlinks = table_bit(RECORD_UNLINK);
+    return (types & unlinks) == 0 ? types : (types & ~unlinks) | table_bit(TABLE_POSITION);
+}
+
+/* A stored key ends with so many zeros, the id of no device, that a record's key lacks. */
+static size_t padding_bytes(uint8_t type)
+{
+    return type == RECORD_FOLLOWED || type == RECORD_POSITION ? ID_BYTES : 0;
 }
 
 bool record_key_is_wanted(struct slice key, uint16_t keyspace, uint64_t types)
 {
     static const uint8_t no_device[ID_BYTES];
     struct row_key decoded;
-    if (!row_key_decode(key, &decoded) || (types & table_bit(decoded.table)) == 0 ||
-        id_keyspace(&decoded.partition) != keyspace || key_is_of_device(key)) {
+    if (!row_key_decode(key, &decoded) || (types & table_bit(record_type_of_key(key))) == 0 ||
+        id_keyspace(&decoded.partition) != keyspace) {
         return false;
     }
     if (decoded.table == TABLE_FOLLOWED) {
@@ -91,20 +105,32 @@ static void key_convert(struct row_key *key, uint16_t keyspace)
     }
 }
 
-static void fields_write(struct writer *writer, uint8_t table, struct slice row)
+/* False: the field is left out. A `last` column stays as a removal, because it still overrides
+ * older values. An element's value is its key. */
+static bool field_expire(struct record_field *field, uint64_t unix_ms)
+{
+    static const uint8_t is_removed = WIDE_IS_REMOVED;
+    if (field->expires_at_ms == 0 || field->expires_at_ms > unix_ms) {
+        return true;
+    }
+    field->value = slice_of(&is_removed, 1);
+    return field->column == COLUMN_WIDE_LAST;
+}
+
+static void fields_write(struct writer *writer, uint8_t type, struct slice row, uint64_t unix_ms)
 {
     struct row_reader reader;
     struct cell cell;
     (void)row_reader_init(&reader, row);
     while (row_reader_next(&reader, &cell)) {
-        const struct record_column *column = record_column_find(table, cell.column);
+        const struct record_column *column = record_column_find(type, cell.column);
         struct record_field field = {cell.column, cell.timestamp, cell.expires_at_ms, cell.subkey,
                                      cell.value};
         struct field_buffers buffers;
         if (column != NULL && column->value == FORM_EDIT) {
             field.value = edit_history_decode(field.value).latest;
         }
-        if (column != NULL) {
+        if (column != NULL && (type != RECORD_WIDE || field_expire(&field, unix_ms))) {
             field_convert(column, 0, &field, &buffers);
             record_field_encode(writer, &field);
         }
@@ -122,17 +148,18 @@ bool record_from_row(struct slice key, struct slice row, uint64_t unix_ms, struc
     if (buffer == NULL || !row_key_decode(key, &decoded)) {
         return false;
     }
+    const uint8_t type = record_type_of_key(key);
     key_convert(&decoded, 0);
     memcpy(buffer, decoded.clustering, decoded.clustering_size);
     struct writer fields = writer_of(buffer + key.size, fields_bytes);
-    fields_write(&fields, decoded.table,
-                 stored_row_is_over(key, row, unix_ms) ? message_left(row, remnant) : row);
+    fields_write(&fields, type,
+                 stored_row_is_over(key, row, unix_ms) ? message_left(row, remnant) : row, unix_ms);
     COLUMBA_ASSERT(!fields.failed);
-    *out_record = (struct record){
-        .type = decoded.table,
-        .owner = decoded.partition,
-        .key = slice_of(buffer, decoded.clustering_size - padding_bytes(decoded.table)),
-        .fields = writer_done(&fields)};
+    *out_record =
+        (struct record){.type = type,
+                        .owner = decoded.partition,
+                        .key = slice_of(buffer, decoded.clustering_size - padding_bytes(type)),
+                        .fields = writer_done(&fields)};
     return true;
 }
 
@@ -149,6 +176,12 @@ static bool is_past_stamp(struct slice bytes, uint64_t unix_ms)
 {
     return bytes.size == sizeof(uint64_t) &&
            hlc_unix_ms(bytes_get_u64_be(bytes.data)) <= unix_ms + REPLICA_CLOCK_AHEAD_MAX_MS;
+}
+
+static bool is_past_ms(struct slice bytes, uint64_t unix_ms)
+{
+    return bytes.size == sizeof(uint64_t) &&
+           bytes_get_u64_be(bytes.data) <= unix_ms + VERSION_AHEAD_MAX_MS;
 }
 
 static bool is_name_of(enum id_kind kind, struct slice name, struct slice id)
@@ -212,6 +245,10 @@ static bool text_is_valid(const struct record *record, const struct record_field
     if (field->value.size == 0 || record->type == TABLE_WIDE) {
         return true;
     }
+    if (record->type == TABLE_MEMBER && field->column == COLUMN_MEMBER_BANNED &&
+        ban_is_unnamed(field->value)) {
+        return true;
+    }
     return record->type == TABLE_MEMBER || record->type == TABLE_CONTACT
                ? is_name_of(ID_USER, field->value, record->key)
                : name_problem(field->value) == NULL;
@@ -235,6 +272,9 @@ static const char *value_problem(const struct record *record, const struct recor
     case FORM_U8:
         return is_choice(column, value) ? NULL : "a role or setting has an unknown value";
     case FORM_U64:
+        if (column->type == RECORD_UNLINK) {
+            return is_past_ms(value, unix_ms) ? NULL : "a device was unlinked in the future";
+        }
         return column->type != TABLE_WIDE || is_past_stamp(value, unix_ms)
                    ? NULL
                    : "a row was truncated in the future";
@@ -285,21 +325,25 @@ static const char *key_make(const struct record *record, uint16_t keyspace, uint
 {
     const struct record_type *type = record_type_find(record->type);
     const size_t size = record->key.size + padding_bytes(record->type);
-    if (type == NULL || !table_clustering_fits(record->type, size)) {
+    if (type == NULL || !table_clustering_fits(table_of(record->type), size)) {
         return "a record has an unknown type or a key of the wrong size";
     }
     if (type->key == FORM_ID && !is_past_id(record->key, unix_ms)) {
         return "a message id is from the future";
     }
-    struct row_key key = {
-        .partition = record->owner, .table = record->type, .clustering_size = (uint8_t)size};
+    struct row_key key = {.partition = record->owner,
+                          .table = table_of(record->type),
+                          .clustering_size = (uint8_t)size};
     if (record->key.size > 0) {
         memcpy(key.clustering, record->key.data, record->key.size);
     }
     key_convert(&key, keyspace);
     key.token = token_of_partition(record_partition_kind(key.table), &key.partition);
     *out_key = row_key_encode(&key);
-    return record_key_is_wanted(key_slice(out_key), keyspace, table_bit(key.table))
+    if (record_type_of_key(key_slice(out_key)) != record->type) {
+        return "an unlink names no device";
+    }
+    return record_key_is_wanted(key_slice(out_key), keyspace, table_bit(record->type))
                ? NULL
                : "a row belongs to a table that the library reserves";
 }
@@ -324,7 +368,8 @@ const char *record_to_row(const struct record *record, uint16_t keyspace, uint64
         return problem;
     }
     struct slice row = row_writer_done(&writer);
-    if (fields.failed || writer.cells == 0 || row_check(record->type, row) != COLUMBA_OK) {
+    if (fields.failed || writer.cells == 0 ||
+        row_check(table_of(record->type), row) != COLUMBA_OK) {
         return "a record has no fields, a field of the wrong size, or fields that contradict each "
                "other";
     }

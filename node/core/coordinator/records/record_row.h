@@ -11,10 +11,13 @@
 #include "ring/token.h"
 
 enum partition_kind record_partition_kind(uint8_t table);
-/* False for rows that describe devices or the cluster, and for other keyspaces and types. */
+/* The tables that hold these types, as bits. */
+uint64_t record_tables_of(uint64_t types);
+/* False for tables without records, and for other keyspaces and types. */
 bool record_key_is_wanted(struct slice key, uint16_t keyspace, uint64_t types);
 
-/* An expired message loses its text. False: no memory. */
+/* What has expired loses its value, as it does for readers. Without fields, the result is no
+ * record. False: no memory. */
 bool record_from_row(struct slice key, struct slice row, uint64_t unix_ms, struct arena *arena,
                      struct record *out_record);
 
