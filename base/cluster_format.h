@@ -32,5 +32,7 @@
 #define GOSSIP_KEYS_SINCE 24u
 /* A conversation's row says which call created it. */
 #define CREATION_ID_SINCE 24u
+/* No node writes to the hidden ledger any more (node/shell/backup/erasure_ledger.h). */
+#define VISIBLE_LEDGER_SINCE 24u
 
 #endif

@@ -168,6 +168,9 @@ static void poll_fired(uv_timer_t *timer)
             turn_event(node, &(struct event){.type = EVENT_TICK});
             is_quiet = false;
         }
+        /* A node that only loads a new ring goes on with its queue. */
+        is_quiet =
+            is_quiet && ((node->ring.is_due && !node->is_stopped) || bar_recorder_finish(node));
         if (is_quiet || now_ms - node->drain.begun_ms >= node->config->drain_timeout_ms) {
             flush_begin(node);
         }

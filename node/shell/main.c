@@ -54,6 +54,7 @@ struct arguments {
     uint64_t until_ms;
     int accept_data_loss;
     int accept_new_key;
+    int without_ledger;
     int rebuild;
     int check_config;
     int dry_run;
@@ -172,6 +173,10 @@ static int arguments_read(int argc, const char **argv, struct arguments *out_arg
          "restore to this point in time between two backups", "TIME"},
         {"accept-new-key", 0, POPT_ARG_NONE, &out_arguments->accept_new_key, 0,
          "restore under another cluster key, which locks out all existing identities", NULL},
+        {"without-ledger", 0, POPT_ARG_NONE, &out_arguments->without_ledger, 0,
+         "restore although the ledger is lost, which undoes later erasures, bans, suspensions and "
+         "unlinks",
+         NULL},
         POPT_TABLEEND,
     };
     struct poptOption upgrade[] = {
@@ -371,6 +376,7 @@ static int node_restore(const struct config *config, const struct arguments *arg
                                             .label = arguments->label,
                                             .until_ms = arguments->until_ms,
                                             .accepts_new_key = arguments->accept_new_key != 0,
+                                            .lacks_ledger = arguments->without_ledger != 0,
                                             .rebuilds = arguments->rebuild != 0,
                                             .log = &log};
     enum columba_error error = restore_run(&options, text);

@@ -137,6 +137,8 @@ static const struct turn_table turn_table = {
     .begun = clock_watch_turn,
     .before_end = gossiper_turn,
     .written = disk_written,
+    .merged = bar_recorder_note,
+    .committed = bar_recorder_poll,
     .resume = connections_resume,
     .commit_failed = commit_failed,
 };
@@ -482,6 +484,7 @@ static void sweep_fired(uv_timer_t *timer)
     ring_proposal_look(node);
     ring_look(node);
     erase_poll(node);
+    bar_recorder_poll(node);
     reclaim_poll(node);
     kept_logs_poll(node);
     jobs_look(node);

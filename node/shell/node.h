@@ -49,6 +49,7 @@
 #include "node/shell/net/listener.h"
 #include "node/shell/maintenance/kept_logs.h"
 #include "node/shell/os/log_limit.h"
+#include "node/shell/maintenance/bar_recorder.h"
 #include "node/shell/maintenance/mending.h"
 #include "node/shell/net/passport.h"
 #include "node/shell/net/peer.h"
@@ -149,6 +150,7 @@ struct node {
     bool are_hints_paused; /* by an operator; a drain pauses the core's hints too */
     struct pusher pusher;
     struct erase_watch erase;
+    struct bar_recorder bars;
     struct checker checker;
     struct runner *runner;     /* of push_command; NULL: there is none */
     struct list jobs;          /* under way (job.h) */

@@ -102,6 +102,7 @@ static void effect_write(struct node *node, const struct effect *effect)
     node->turn.written_bytes += bytes;
     if (effect->type == EFFECT_MERGE) {
         table->batch_merge(batch, effect->write.key, effect->write.value);
+        node->turn.table->merged(node, batch, effect->write.key, effect->write.value);
     } else if (effect->type == EFFECT_INGEST) {
         table->batch_ingest(batch, effect->write.key, effect->write.value);
     } else if (effect->type == EFFECT_INGEST_END) {
@@ -409,6 +410,8 @@ static void batch_done(struct node *node, uint64_t number, enum columba_error er
     }
     if (error != COLUMBA_OK) {
         node->turn.table->commit_failed(node, error);
+    } else {
+        node->turn.table->committed(node);
     }
 }
 

@@ -26,6 +26,7 @@
 #define TURN_OUTCOMES_FIRST 64u
 
 struct node;
+struct engine_batch;
 
 /* What came of an effect at once, and waits until the core has been left. */
 struct turn_outcome {
@@ -58,6 +59,10 @@ struct turn_table {
     void (*resume)(struct node *node);
     /* An event has put so many bytes into the open batch. */
     void (*written)(struct node *node, size_t bytes);
+    /* A row has joined the batch. */
+    void (*merged)(struct node *node, struct engine_batch *batch, struct slice key,
+                   struct slice row);
+    void (*committed)(struct node *node);
     void (*commit_failed)(struct node *node, enum columba_error error);
 };
 

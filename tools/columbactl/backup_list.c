@@ -53,7 +53,7 @@ static void list_show(const json_t *list)
         printf("%s has left the ring. %s %s/%s\n", name,
                json_is_true(json_object_get(node, "needed"))
                    ? "A restore may still need its part: keep"
-                   : "No restore needs its part, and --keep does not remove it: delete",
+                   : "No restore needs its part: run a backup with --keep, or delete",
                directory, name);
     }
 }

@@ -395,6 +395,7 @@ struct backup_options {
     char *keep;
     char *keep_days;
     char *snapshot;
+    int takes_over;
 };
 
 static bool nodes_backup(struct tool *tool, const void *context, const json_t *nodes,
@@ -403,7 +404,8 @@ static bool nodes_backup(struct tool *tool, const void *context, const json_t *n
     const struct backup_options *options = context;
     char now[32];
     name_of_now(now, sizeof(now));
-    const char *const arguments[] = {"make", options->to ? options->to : "",
+    const char *const arguments[] = {options->takes_over ? "take-over" : "make",
+                                     options->to ? options->to : "",
                                      options->label ? options->label : now,
                                      options->keep ? options->keep : "0", options->keep_days};
     return tasks_run(tool, nodes, "backup", arguments, options->keep_days ? 5 : 4, results);
@@ -525,12 +527,17 @@ enum tool_exit each_backup(struct tool *tool, int argc, const char **argv)
          "keep only those of the last N days, besides those of --keep", "N"},
         {"snapshot", '\0', POPT_ARG_STRING, &given.snapshot, 0,
          "back up this snapshot, to snapshot-NAME in backup_directory", "NAME"},
+        {"take-over", '\0', POPT_ARG_NONE, &given.takes_over, 0,
+         "after a restore: continue the old cluster's backups in its destination", NULL},
         POPT_TABLEEND,
     };
     if (tool_parse(tool, argc, argv, options, 0, 2, &result)) {
         const bool prunes = given.keep || given.keep_days;
         bool verifies = tool->argument_count > 0 && strcmp(tool->arguments[0], "verify") == 0;
-        if (tool->argument_count > 0 && strcmp(tool->arguments[0], "list") == 0) {
+        if (given.takes_over && (tool->argument_count > 0 || given.snapshot)) {
+            result = tool_wrong(tool, "--take-over takes a new backup: it cannot be combined with "
+                                      "list, verify or --snapshot");
+        } else if (tool->argument_count > 0 && strcmp(tool->arguments[0], "list") == 0) {
             result = given.to || given.label || prunes || given.snapshot
                          ? tool_wrong(tool, "backup list takes only a directory and --node")
                          : backup_list_command(tool, given.node);

@@ -153,6 +153,8 @@
  * backup make DIR LABEL KEEP   {"task": "12.1"}
  *   The node's data go to a folder of its own in DIR, which is backup_directory or below it; KEEP
  *   backups stay there, 0: all (backup.h). A further argument also keeps those of so many days.
+ * backup take-over DIR LABEL KEEP
+ *   The same, also in a destination that a restored cluster has only inherited (lineage.h).
  * backup snapshot DIR NAME     {"task": "12.1"}
  *   The same of the node's snapshot NAME, with that label.
  * backup verify DIR            {"task": "12.1"}
@@ -267,8 +269,8 @@ struct request;
     X(datakeys, "datakeys", "*")                                                                   \
     X(snapshot, "snapshot list | snapshot create|delete NAME", "list")                             \
     X(backup,                                                                                      \
-      "backup make DIR LABEL KEEP | snapshot DIR NAME | verify DIR | share|collect DIR RUN | "     \
-      "result | list DIR",                                                                         \
+      "backup make|take-over DIR LABEL KEEP | snapshot DIR NAME | verify DIR | "                   \
+      "share|collect DIR RUN | result | list DIR",                                                 \
       "result list")                                                                               \
     X(topology,                                                                                    \
       "topology show | topology agreed | topology history | topology abort VERSION "               \

@@ -160,10 +160,11 @@ static void backup_check_start(const struct call *call, struct copying *copying)
 
 void backup_run(const struct call *call)
 {
-    struct copying copying = {0};
+    struct copying copying = {.takes_over = call_says(call, 0, "take-over")};
     bool makes = (call->argument_count == 4 ||
                   (call->argument_count == 5 && call_number(call, 4, &copying.keep_days))) &&
-                 call_says(call, 0, "make") && call_number(call, 3, &copying.keep);
+                 (call_says(call, 0, "make") || copying.takes_over) &&
+                 call_number(call, 3, &copying.keep);
     if (call->argument_count == 1 && call_says(call, 0, "result")) {
         backup_result_answer(call);
     } else if (call->argument_count == 2 && call_says(call, 0, "list")) {

@@ -13,8 +13,10 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/cluster_format.h"
 #include "base/wall_clock.h"
 #include "node/shell/backup/backup_set.h"
+#include "node/shell/backup/erasure_ledger.h"
 #include "node/shell/backup/journal.h"
 #include "node/shell/backup/key_use.h"
 #include "node/shell/backup/lineage.h"
@@ -33,11 +35,12 @@
 struct backup {
     const struct backup_order *order;
     const struct backup_watch *watch;
-    char folder[PATH_MAX];  /* ROOT/NODE */
-    char files[PATH_MAX];   /* … /files */
-    char store[PATH_MAX];   /* the snapshot's */
-    json_t *record;         /* node.json */
-    char identity[64];      /* of the store; "": not known */
+    char folder[PATH_MAX]; /* ROOT/NODE */
+    char files[PATH_MAX];  /* … /files */
+    char store[PATH_MAX];  /* the snapshot's */
+    json_t *record;        /* node.json */
+    char identity[64];     /* of the store; "": not known */
+    char ledger[ID_TEXT_BYTES];
     json_t *previous;       /* the newest manifest there; NULL: none */
     struct journal journal; /* while it is written */
     json_t *before;         /* {"name": {"bytes", "hash"}} of files that are there */
@@ -137,12 +140,12 @@ static bool is_of_same_store(const struct backup *backup, const json_t *manifest
 static enum columba_error owner_check(struct backup *backup)
 {
     const struct backup_order *order = backup->order;
-    const json_t *rival = NULL;
+    enum lineage_claim claim = LINEAGE_OWN;
     json_t *parts = backup_parts_list(order->s3, order->root, backup->text);
     if (parts == NULL) {
         return ERR_IO;
     }
-    json_t *own = lineage_select(backup->record, parts, &rival);
+    json_t *own = lineage_select(backup->record, parts, &claim);
     json_t *newest = NULL;
     for (size_t i = 0; i < json_array_size(own); i++) {
         const json_t *part = json_array_get(own, i);
@@ -153,11 +156,14 @@ static enum columba_error owner_check(struct backup *backup)
     *backup->text = '\0';
     enum columba_error error =
         own == NULL ? backup_fail(backup, ERR_NO_MEMORY, "out of memory") : COLUMBA_OK;
-    if (rival != NULL) {
+    if (claim == LINEAGE_FOREIGN) {
         error =
             backup_fail(backup, ERR_WRONG_CLUSTER,
                         "the destination holds another cluster's backups. If this cluster was "
                         "restored from them, try again; otherwise use another backup_directory");
+    } else if (claim == LINEAGE_INHERITED && !order->takes_over) {
+        error = backup_fail(backup, ERR_WRONG_CLUSTER,
+                            "the destination is the old cluster's: " LINEAGE_TAKE_OVER_ADVICE);
     } else if (newest != NULL) {
         error = manifest_reload(order->s3, backup->folder, newest, &backup->previous, backup->text);
     }
@@ -582,13 +588,13 @@ static enum columba_error format_note(struct backup *backup, json_t *manifest)
 
 static json_t *manifest_begin(const struct backup *backup, uint64_t taken_ms, uint64_t log_end)
 {
-    return json_pack("{s:i, s:s, s:I, s:s, s:i, s:s, s:I, s:I, s:O, s:s*, s:s*, s:O, s:[]}",
+    return json_pack("{s:i, s:s, s:I, s:s, s:i, s:s, s:I, s:I, s:O, s:s*, s:s*, s:s, s:O, s:[]}",
                      "format", (int)MANIFEST_FORMAT, "label", backup->order->label, "taken_ms",
                      (json_int_t)taken_ms, "software", "columba " COLUMBA_VERSION, "data_format", 0,
                      "store", backup->identity, "log_end", (json_int_t)log_end, "closed_ms",
                      (json_int_t)taken_ms, "record", backup->record, "cluster_key",
-                     backup->order->cluster_key, "subfolder", backup->order->subfolder, "versions",
-                     backup->versions, "files");
+                     backup->order->cluster_key, "subfolder", backup->order->subfolder, "ledger",
+                     backup->ledger, "versions", backup->versions, "files");
 }
 
 /* A journal may be of a later start than the snapshot, and under a newer key. NULL: errno. */
@@ -730,6 +736,11 @@ static enum columba_error record_read(struct backup *backup, const char *directo
     return error == COLUMBA_OK ? error : backup_fail(backup, error, "%s", why);
 }
 
+static const char *backups_of(const struct backup_order *order)
+{
+    return order->backups != NULL ? order->backups : order->root;
+}
+
 static enum columba_error new_copy(struct backup *backup, const char *snapshot)
 {
     const struct backup_order *order = backup->order;
@@ -748,6 +759,9 @@ static enum columba_error new_copy(struct backup *backup, const char *snapshot)
                    ? COLUMBA_OK
                    : backup_fail(backup, ERR_INVALID, "backup %s already exists in %.300s",
                                  order->label, backup->folder);
+    }
+    if (!ledger_open(order->s3, backups_of(order), backup->ledger)) {
+        return io_fail(backup, "open the ledger in", backups_of(order));
     }
     backup->verification = backup_verification_read(order->s3, order->root);
     return order->is_of_snapshot ? snapshot_copy(backup, snapshot) : present_copy(backup);
@@ -783,8 +797,11 @@ enum columba_error backup_make(const struct backup_order *order, const struct ba
     if (error == COLUMBA_OK) {
         json_t *summaries = manifest_summaries(order->s3, backup.folder, NULL, NULL, NULL);
         manifest_summaries_save(order->s3, backup.folder, summaries);
+        const json_t *newest = json_array_get(summaries, json_array_size(summaries) - 1);
+        const bool is_upgraded = manifest_number(newest, "data_format") >= VISIBLE_LEDGER_SINCE;
         json_decref(summaries);
         retention_apply(order, backup.record, backup.result.retention_problem);
+        erasure_ledger_adopt(order->s3, backups_of(order), is_upgraded);
     }
     json_decref(backup.record);
     if (lock >= 0) {

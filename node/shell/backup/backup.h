@@ -31,10 +31,12 @@ struct backup_order {
     const char *root;        /* where backups lie; made if need be */
     const char *label;       /* as a snapshot's name */
     const char *subfolder;   /* the root's path below backup_directory; NULL: it is that */
+    const char *backups;     /* backup_directory, which has the ledger; NULL: the root */
     struct s3 *s3;           /* for a root in S3 */
     const char *cluster_key; /* in hexadecimal; NULL: the node has no identity */
     uint32_t keep;           /* so many backups of the node stay (retention.h), … */
     uint64_t keep_ms;        /* … and all that are younger than this; both 0: all */
+    bool takes_over;         /* a destination that a restored cluster has inherited */
     bool has_journal;        /* the engine keeps its log (journal.h) */
     /* Of the snapshot with the label's name (snapshots.h), not of the store as it is now. Its root
      * is best its own: among later backups it would come between a journal and what it leads to. */

@@ -3,7 +3,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <xxhash.h>
 
 #include "node/shell/backup/backup.h"
 #include "node/shell/backup/backup_set.h"
@@ -116,17 +115,7 @@ static bool is_named(const json_t *object, const char *key, const char *name)
 /* Nodes that disagree about the ring only read a folder twice, or leave it to the collector. */
 static bool share_has(const json_t *record, const char *folder)
 {
-    const json_t *nodes = json_object_get(record, "nodes");
-    const size_t count = json_array_size(nodes);
-    bool is_departed = count > 0;
-    for (size_t i = 0; i < count; i++) {
-        is_departed &= !is_named(json_array_get(nodes, i), "name", folder);
-    }
-    if (!is_departed) {
-        return is_named(record, "node", folder);
-    }
-    const json_t *chosen = json_array_get(nodes, XXH3_64bits(folder, strlen(folder)) % count);
-    return json_equal(json_object_get(chosen, "name"), json_object_get(record, "node"));
+    return is_named(record, "node", folder) || backup_folder_is_left_to(record, folder);
 }
 
 /* If this fails, as on a read-only copy, the collector reads the folder itself. */
@@ -179,6 +168,9 @@ static enum columba_error node_check(struct check *check, const char *name)
         return COLUMBA_OK;
     }
     path_print(folder, "%s/%s", order->root, name);
+    if (backup_folder_is_ledger(order->s3, folder, name)) {
+        return COLUMBA_OK;
+    }
     json_t *summaries;
     json_t *findings = findings_of(check, folder, name);
     const enum columba_error error =

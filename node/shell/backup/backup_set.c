@@ -5,9 +5,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <xxhash.h>
 
 #include "node/shell/ring/cluster.h"
 #include "node/shell/backup/coverage.h"
+#include "node/shell/backup/ledger.h"
 #include "node/shell/backup/manifest.h"
 #include "node/shell/os/path.h"
 #include "node/shell/storage/ring_record.h"
@@ -89,6 +91,20 @@ static void folder_add(struct s3 *s3, json_t *members, const char *folder, json_
     json_decref(manifests);
 }
 
+/* A node may have the same name. */
+bool backup_folder_is_ledger(struct s3 *s3, const char *folder, const char *name)
+{
+    char files[PATH_MAX];
+    if (strcmp(name, LEDGER_NAME) != 0) {
+        return false;
+    }
+    path_print(files, "%s/files", folder);
+    json_t *names = destination_list(s3, files);
+    const bool has_files = json_array_size(names) > 0;
+    json_decref(names);
+    return !has_files;
+}
+
 /* NULL: out_text says why. */
 static json_t *members_of(struct s3 *s3, const char *root, struct said *said)
 {
@@ -97,8 +113,11 @@ static json_t *members_of(struct s3 *s3, const char *root, struct said *said)
     json_t *seen = json_array();
     for (size_t i = 0; i < json_array_size(names); i++) {
         char folder[PATH_MAX];
-        path_print(folder, "%s/%s", root, json_string_value(json_array_get(names, i)));
-        folder_add(s3, members, folder, seen, said);
+        const char *name = json_string_value(json_array_get(names, i));
+        path_print(folder, "%s/%s", root, name);
+        if (!backup_folder_is_ledger(s3, folder, name)) {
+            folder_add(s3, members, folder, seen, said);
+        }
     }
     json_decref(seen);
     json_decref(names);
@@ -115,6 +134,22 @@ json_t *backup_parts_list(struct s3 *s3, const char *root, char *out_text)
 {
     *out_text = '\0';
     return members_of(s3, root, &(struct said){.text = out_text});
+}
+
+bool backup_folder_is_left_to(const json_t *record, const char *folder)
+{
+    const json_t *nodes = json_object_get(record, "nodes");
+    const size_t count = json_array_size(nodes);
+    bool is_departed = count > 0;
+    for (size_t i = 0; i < count; i++) {
+        const char *name = json_string_value(json_object_get(json_array_get(nodes, i), "name"));
+        is_departed &= name == NULL || strcmp(name, folder) != 0;
+    }
+    if (!is_departed) {
+        return false;
+    }
+    const json_t *chosen = json_array_get(nodes, XXH3_64bits(folder, strlen(folder)) % count);
+    return json_equal(json_object_get(chosen, "name"), json_object_get(record, "node"));
 }
 
 /* ---- one label ---- */

@@ -27,6 +27,11 @@ struct backup_set {
 /* Every node's part of every backup, like `members`, by node and then by time. NULL: the root
  * cannot be read. out_text (MANIFEST_TEXT_BYTES) says what could not be read, or nothing. */
 json_t *backup_parts_list(struct s3 *s3, const char *root, char *out_text);
+/* Then it has no manifests, but a listing that grows with every erasure. `name` is the folder's. */
+bool backup_folder_is_ledger(struct s3 *s3, const char *folder, const char *name);
+/* Whether the folder's name is not in the ring of this node.json, and that node is the one that
+ * verifies and prunes the folder. */
+bool backup_folder_is_left_to(const json_t *record, const char *folder);
 /* The newest restorable backup among such parts; without members if there is none. */
 struct backup_set backup_set_newest(const json_t *parts);
 /* Counts a member as missing. False: the others are no quorum. */

@@ -89,24 +89,26 @@ static bool directories_collect(json_t *ids, const json_t *parts, const json_t *
     return is_done;
 }
 
-json_t *lineage_select(const json_t *record, const json_t *parts, const json_t **out_rival)
+json_t *lineage_select(const json_t *record, const json_t *parts, enum lineage_claim *out_claim)
 {
     json_t *ids = json_object();
     json_t *selected = json_array();
-    const json_t *rival = NULL;
+    bool has_rival = false;
+    bool has_taken = false; /* a backup of its own */
     uint64_t newest_ms = 0;
     bool is_done = directories_collect(ids, parts, &record);
     for (size_t i = 0; is_done && i < json_array_size(parts); i++) {
         const json_t *manifest = manifest_at(parts, i);
         const json_t *other = json_object_get(manifest, "record");
         const bool is_own = has_directory_of(ids, other) || is_inherited(record, manifest);
+        has_taken |= has_directory_of(ids, other);
         if (is_own) {
             is_done = json_array_append(selected, json_array_get(parts, i)) == 0;
         }
         if (manifest_number(manifest, "taken_ms") >= newest_ms &&
             (is_own || !has_ancestor_of(ids, other))) {
             newest_ms = manifest_number(manifest, "taken_ms");
-            rival = is_own ? NULL : manifest;
+            has_rival = !is_own;
         }
     }
     json_decref(ids);
@@ -114,7 +116,10 @@ json_t *lineage_select(const json_t *record, const json_t *parts, const json_t *
         json_decref(selected);
         return NULL;
     }
-    *out_rival = rival;
+    *out_claim = has_taken || json_array_size(parts) == 0 ? LINEAGE_OWN : LINEAGE_INHERITED;
+    if (has_rival) {
+        *out_claim = LINEAGE_FOREIGN;
+    }
     return selected;
 }
 

@@ -4,8 +4,9 @@
  * those of its peers. Two records that share an id are of one cluster.
  *
  * A restored cluster has new directories. It inherits the backups that its source, and other
- * clusters restored from that, took before the restore. If the source still runs, as after a trial
- * restore, its next backup therefore locks the copy out.
+ * clusters restored from that, took before the restore. Nothing tells a trial restore from a real
+ * one, so the destination becomes its own only with a first backup, which an operator must ask for.
+ * If the source still runs, its next backup locks the copy out.
  *
  * `parts` are as from backup_parts_list (backup_set.h).
  */
@@ -14,10 +15,20 @@
 
 #include <jansson.h>
 #include <stdbool.h>
+#include <stdint.h>
 
-/* The parts of the cluster whose node has this node.json. NULL: no memory. `out_rival` is another
- * cluster's manifest that is newer than all of them, or NULL. */
-json_t *lineage_select(const json_t *record, const json_t *parts, const json_t **out_rival);
+enum lineage_claim : uint8_t {
+    LINEAGE_OWN,       /* also if there are no parts */
+    LINEAGE_INHERITED, /* the cluster has only inherited parts */
+    LINEAGE_FOREIGN,   /* another cluster's part is newer than all of its own */
+};
+
+#define LINEAGE_TAKE_OVER_ADVICE                                                                   \
+    "a restored cluster needs 'columbactl backup --take-over' once, or, for a trial, its own "     \
+    "backup_directory"
+
+/* The parts of the cluster whose node has this node.json, inherited ones too. NULL: no memory. */
+json_t *lineage_select(const json_t *record, const json_t *parts, enum lineage_claim *out_claim);
 /* The set of ids that a cluster restored from these parts descends from. NULL: no memory. */
 json_t *lineage_ancestors(const json_t *parts);
 

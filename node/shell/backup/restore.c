@@ -166,6 +166,7 @@ static enum columba_error store_fill(struct restore *restore)
         error = restore_target_merge(&restore->target, range, restore->engines, count);
     }
     restore_target_mark_erasures(&restore->target);
+    restore_target_repeat_bars(&restore->target);
     for (size_t i = 0; i < restore->source_count && error == COLUMBA_OK; i++) {
         const struct open_part *part = &restore->sources[i];
         error = restore_locals_copy(&restore->locals, &part->source, part->member + 1);
@@ -395,6 +396,7 @@ static enum columba_error data_make_repeatedly(struct restore *restore)
         restore->merged_count = 0;
         restore->target = (struct restore_target){.options = restore->options,
                                                   .erasures = &restore->choice.erasures,
+                                                  .bars = &restore->choice.bars,
                                                   .ring = &restore->ring,
                                                   .self = restore->cluster.self};
         error = data_make(restore);
@@ -428,6 +430,11 @@ enum columba_error restore_run(const struct restore_options *options, char *out_
         log_info(options->log, "restored",
                  "%" PRIu64 " rows, %" PRIu64 " bytes: start this node now", restore.target.rows,
                  restore.target.bytes);
+    }
+    if (error == COLUMBA_OK && !options->rebuilds && *options->config->backup_directory != '\0') {
+        log_warning(options->log, "restored",
+                    "if this cluster replaces the old one, run 'columbactl backup --take-over' "
+                    "once it is up: until then it cannot back up to the old destination");
     }
     return error;
 }

@@ -25,6 +25,7 @@ struct restore_options {
     uint64_t until_ms;    /* Unix time, in place of a label (journal.h); 0: none */
     bool rebuilds;        /* one node of a cluster that goes on: what came later is the others' */
     bool accepts_new_key; /* the cluster key may differ from the backup's */
+    bool lacks_ledger;    /* go on if the ledger that the backup names is missing */
     struct log *log;      /* how far it is */
 };
 

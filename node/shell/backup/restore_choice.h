@@ -1,6 +1,6 @@
 /*
  * Which backup a node restores: the one that the options name, if it is this cluster's and recent
- * enough, with the erasures that have happened since.
+ * enough, with the removals that have happened since.
  */
 #ifndef COLUMBA_NODE_SHELL_RESTORE_CHOICE_H
 #define COLUMBA_NODE_SHELL_RESTORE_CHOICE_H
@@ -8,6 +8,7 @@
 #include <limits.h>
 
 #include "node/shell/backup/backup_set.h"
+#include "node/shell/backup/bar_ledger.h"
 #include "node/shell/backup/erasure_ledger.h"
 #include "node/shell/backup/restore.h"
 
@@ -19,6 +20,7 @@ struct restore_choice {
     char root[PATH_MAX]; /* the backups' folder, as an absolute path */
     struct backup_set set;
     struct erasure_ledger erasures;
+    struct bar_ledger bars;
     uint64_t moment_ms; /* the same on all nodes that restore the same thing */
     json_int_t format;  /* of all parts, because nodes may skip different ones */
 };

@@ -6,12 +6,14 @@
 #include "base/cursor.h"
 #include "node/core/machine/recovery.h"
 #include "node/core/replica/log/user_log.h"
+#include "node/shell/backup/restore_bars.h"
 #include "node/store/engine/change_log.h"
 #include "node/store/engine/id_bound.h"
+#include "node/store/row/erased.h"
 #include "ring/token.h"
 
-static void inbox_erase(struct restore_locals *locals, const struct id *user,
-                        const struct id *conversation)
+static void inbox_remove(struct restore_locals *locals, const struct id *user,
+                         const struct id *conversation, bool is_erased)
 {
     static const uint8_t tables[] = {TABLE_INBOX, TABLE_FOLLOWED};
     struct row_key key = {.token = token_of_partition(PARTITION_USER, user), .partition = *user};
@@ -19,18 +21,25 @@ static void inbox_erase(struct restore_locals *locals, const struct id *user,
     for (size_t i = 0; i < sizeof tables; i++) {
         key.table = tables[i];
         key.clustering_size = (uint8_t)table_clustering_bytes(key.table);
-        restore_target_erase(locals->target, &key);
+        uint8_t buffer[RESTORE_BARS_LEAVING_BYTES];
+        const struct slice row =
+            is_erased ? row_erased() : restore_bars_leaving(locals->target->bars, &key, buffer);
+        if (row.size > 0) {
+            const struct key_bytes encoded = row_key_encode(&key);
+            restore_target_write(locals->target, key_slice(&encoded), row);
+        }
     }
 }
 
-/* The backup may hold an erased inbox row only as pending events (user_log.h), which would create
- * it. */
-static void arrivals_erase(struct restore_locals *locals, struct slice row)
+/* The backup may hold the inbox row of an erased or banned user only as pending events
+ * (user_log.h), which would create it. */
+static void arrivals_screen(struct restore_locals *locals, struct slice row)
 {
     const struct erasures erasures = {locals->target->erasures->all,
                                       locals->target->erasures->count};
     struct reader reader = reader_of(row);
-    if (erasures.count == 0 || reader_u8(&reader) != USER_LOG_FORMAT) {
+    if (erasures.count + locals->target->bars->count == 0 ||
+        reader_u8(&reader) != USER_LOG_FORMAT) {
         return;
     }
     while (reader_left(&reader) > 0 && !reader.failed) {
@@ -44,8 +53,9 @@ static void arrivals_erase(struct restore_locals *locals, struct slice row)
         for (uint16_t left = reader_u16(&reader); left > 0; left--) {
             (void)reader_u8(&reader); /* the flags */
             const struct id user = reader_id(&reader);
-            if (!reader.failed && (is_erased || erasure_scope_of(&erasures, &user) != 0)) {
-                inbox_erase(locals, &user, &conversation);
+            if (!reader.failed) {
+                inbox_remove(locals, &user, &conversation,
+                             is_erased || erasure_scope_of(&erasures, &user) != 0);
             }
         }
     }
@@ -76,7 +86,7 @@ static bool local_restore(void *context, struct slice key, struct slice value)
     struct key_bytes next = local_key_of(locals, key);
     if (next.size > 0) {
         if (key.data[0] == LOCAL_ARRIVAL) {
-            arrivals_erase(locals, value);
+            arrivals_screen(locals, value);
         }
         locals->sequence++;
         restore_target_put(locals->target, key_slice(&next), value);

@@ -3,8 +3,11 @@
 #include <inttypes.h>
 
 #include "base/assert.h"
+#include "base/bytes.h"
 #include "base/log.h"
+#include "node/core/machine/user_bars.h"
 #include "node/core/task/cleanup/erasure_mark.h"
+#include "node/shell/backup/restore_bars.h"
 #include "node/store/row/erased.h"
 #include "node/store/scan/union.h"
 #include "ring/document.h"
@@ -47,21 +50,31 @@ static bool is_old_ring(const struct restore_target *target, struct slice key)
            id_equal(&row.partition, &ring);
 }
 
-void restore_target_erase(struct restore_target *target, const struct row_key *row)
+void restore_target_write(struct restore_target *target, struct slice key, struct slice row)
 {
-    const struct ring_range range =
-        placement_range_at(restore_ring_topology(target->ring), row->token);
-    if (replica_set_position(range.replicas, target->self) >= 0) {
-        const struct key_bytes key = row_key_encode(row);
-        target->engine->table->batch_merge(target->batch, key_slice(&key), row_erased());
+    const struct topology *topology = restore_ring_topology(target->ring);
+    const uint64_t token = bytes_get_u64_be(key.data);
+    if (placement_is_used(topology, token) &&
+        replica_set_position(placement_range_at(topology, token).replicas, target->self) >= 0) {
+        target->engine->table->batch_merge(target->batch, key, row);
         batch_write(target, false);
     }
+}
+
+void restore_target_erase(struct restore_target *target, const struct row_key *row)
+{
+    const struct key_bytes key = row_key_encode(row);
+    restore_target_write(target, key_slice(&key), row_erased());
 }
 
 static bool row_restore(void *context, struct slice key, struct slice row)
 {
     struct restore_target *target = context;
-    target->error = erasure_ledger_apply(target->erasures, key, &row, &target->erased_row);
+    arena_reset(&target->changed_row);
+    target->error = restore_bars_apply(target->bars, key, &row, &target->changed_row);
+    if (target->error == COLUMBA_OK) {
+        target->error = erasure_ledger_apply(target->erasures, key, &row, &target->changed_row);
+    }
     if (!is_old_ring(target, key)) {
         target->engine->table->batch_ingest(target->batch, key, row);
         target->rows++;
@@ -94,6 +107,29 @@ void restore_target_mark_erasures(struct restore_target *target)
     }
 }
 
+static void bar_write(struct restore_target *target, struct slice key, struct slice row)
+{
+    arena_reset(&target->changed_row);
+    if (target->error == COLUMBA_OK) {
+        target->error = erasure_ledger_apply(target->erasures, key, &row, &target->changed_row);
+    }
+    restore_target_write(target, key, row);
+}
+
+void restore_target_repeat_bars(struct restore_target *target)
+{
+    arena_init(&target->changed_row, memory_system(), BATCH_BYTES);
+    for (size_t i = 0; i < target->bars->count && target->error == COLUMBA_OK; i++) {
+        const struct bar *bar = &target->bars->all[i];
+        struct small_row companion;
+        bar_write(target, key_slice(&bar->key), bar_row(bar));
+        if (bar_companion_make(key_slice(&bar->key), bar_row(bar), &companion)) {
+            bar_write(target, key_slice(&companion.key), small_row_slice(&companion));
+        }
+    }
+    arena_clear(&target->changed_row);
+}
+
 enum columba_error restore_target_merge(struct restore_target *target,
                                         const struct restore_range *range,
                                         struct engine *const *engines, size_t count)
@@ -106,9 +142,9 @@ enum columba_error restore_target_merge(struct restore_target *target,
                                     .end = key_slice(&end),
                                     .visit = row_restore,
                                     .context = target};
-    arena_init(&target->erased_row, memory_system(), BATCH_BYTES);
+    arena_init(&target->changed_row, memory_system(), BATCH_BYTES);
     enum columba_error error = union_run(memory_system(), &scan);
-    arena_clear(&target->erased_row);
+    arena_clear(&target->changed_row);
     return error == COLUMBA_OK ? target->error : error;
 }
 

@@ -1,27 +1,29 @@
 /*
  * The store that a restore fills. It takes the merged rows of each range without what was erased
- * since the backup, and stops before the disk is full.
+ * or barred since the backup, and stops before the disk is full.
  *
  * The first error of a write stays in `error`, and nothing is written after it.
  */
 #ifndef COLUMBA_NODE_SHELL_RESTORE_TARGET_H
 #define COLUMBA_NODE_SHELL_RESTORE_TARGET_H
 
+#include "node/shell/backup/bar_ledger.h"
 #include "node/shell/backup/erasure_ledger.h"
 #include "node/shell/backup/restore.h"
 #include "node/shell/backup/restore_plan.h"
 #include "node/shell/backup/restore_ring.h"
 #include "node/store/row/key.h"
 
-/* Set the first five fields. */
+/* Set the first six fields. */
 struct restore_target {
     const struct restore_options *options;
     const struct erasure_ledger *erasures;
+    const struct bar_ledger *bars;
     const struct restore_ring *ring;
     uint16_t self;
     struct engine *engine;
     struct engine_batch *batch;
-    struct arena erased_row;
+    struct arena changed_row;
     uint64_t table_bytes; /* of the rows in the open table */
     uint64_t rows;
     uint64_t bytes;
@@ -39,7 +41,10 @@ enum columba_error restore_target_merge(struct restore_target *target,
                                         struct engine *const *engines, size_t count);
 /* So that a later import cannot bring back what was written between the backup and an erasure. */
 void restore_target_mark_erasures(struct restore_target *target);
-/* Writes the tombstone of an erased row, if this node is one of its replicas. */
+/* Into the store itself, so that the node never serves without them. */
+void restore_target_repeat_bars(struct restore_target *target);
+/* These two write only if this node is one of the row's replicas. The second writes a tombstone. */
+void restore_target_write(struct restore_target *target, struct slice key, struct slice row);
 void restore_target_erase(struct restore_target *target, const struct row_key *row);
 /* A row of the local space. */
 void restore_target_put(struct restore_target *target, struct slice key, struct slice value);

@@ -1,6 +1,6 @@
 /*
- * Removes a node's expired backups, and then the files that no manifest names. Whatever the order
- * says, these stay:
+ * Removes a node's expired backups, and then the files that no manifest names. It does the same for
+ * its share of the nodes that have left the ring. Whatever the order says, these stay:
  *
  *   - another cluster's backups (lineage.h);
  *   - labelled ones, which are all that are not named by their time;

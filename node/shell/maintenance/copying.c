@@ -154,11 +154,11 @@ static enum columba_error session_end(struct s3 *s3, enum columba_error error, c
 static void order_remember(struct job *job, json_t *draft)
 {
     const struct copying *copying = job->context;
-    job_remember(job,
-                 json_pack("{s:s, s:s, s:I, s:I, s:b, s:b, s:O*}", "root", copying->root, "name",
-                           copying->name, "keep", (json_int_t)copying->keep, "keep_days",
-                           (json_int_t)copying->keep_days, "of_snapshot", copying->is_of_snapshot,
-                           "share", copying->is_share, "draft", draft));
+    job_remember(job, json_pack("{s:s, s:s, s:I, s:I, s:b, s:b, s:b, s:O*}", "root", copying->root,
+                                "name", copying->name, "keep", (json_int_t)copying->keep,
+                                "keep_days", (json_int_t)copying->keep_days, "of_snapshot",
+                                copying->is_of_snapshot, "share", copying->is_share, "take_over",
+                                copying->takes_over, "draft", draft));
 }
 
 /* False also where the configuration allows its root no more. */
@@ -176,6 +176,7 @@ static bool order_recall(const struct node *node, json_t *state, struct copying 
     *out_copying = (struct copying){.keep = (uint32_t)keep, .is_of_snapshot = is_of_snapshot};
     out_copying->keep_days = (uint32_t)json_integer_value(json_object_get(state, "keep_days"));
     out_copying->is_share = json_is_true(json_object_get(state, "share"));
+    out_copying->takes_over = json_is_true(json_object_get(state, "take_over"));
     snprintf(out_copying->name, sizeof out_copying->name, "%s", name);
     return copying_root(node->config, slice_of_text(root), out_copying->root, why);
 }
@@ -247,6 +248,8 @@ static enum columba_error backup_work(struct job *job)
         .keep = copying->keep,
         .keep_ms = copying->keep_days * CONFIG_DAY_MS,
         .subfolder = subfolder_of(node->config, copying->root, subfolder),
+        .backups = node->config->backup_directory,
+        .takes_over = copying->takes_over,
         .s3 = &s3,
         .cluster_key = *copying->cluster_key != '\0' ? copying->cluster_key : NULL,
         .is_of_snapshot = copying->is_of_snapshot,
@@ -283,6 +286,14 @@ static enum columba_error backup_work(struct job *job)
     return error;
 }
 
+static void backup_done(struct job *job)
+{
+    if (job->error == COLUMBA_OK) {
+        bar_recorder_retry(job->node);
+    }
+    copying_done(job);
+}
+
 const struct task *copying_backup(struct node *node, const struct copying *copying)
 {
     struct copying keyed = *copying;
@@ -291,7 +302,7 @@ const struct task *copying_backup(struct node *node, const struct copying *copyi
         sodium_bin2hex(keyed.cluster_key, sizeof keyed.cluster_key, cluster->name,
                        sizeof cluster->name);
     }
-    return copying_start(node, &keyed, TASK_BACKUP, backup_work, copying_done);
+    return copying_start(node, &keyed, TASK_BACKUP, backup_work, backup_done);
 }
 
 bool copying_backup_resume(struct node *node, json_t *state)

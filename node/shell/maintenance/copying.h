@@ -24,6 +24,7 @@ struct copying {
     uint32_t keep_days;
     char cluster_key[2 * SIGNING_PUBLIC_BYTES + 1]; /* set by copying_backup */
     bool is_of_snapshot;                            /* a backup: as backup_order */
+    bool takes_over;                                /* likewise */
     bool is_share;                                  /* a check: as check_order */
 };
 

@@ -126,7 +126,9 @@ json_t *risk_report(struct risk *risk, struct node *node)
     }
     risk_tick(risk, node);
     const bool has_warning = *risk->backup_warning != '\0';
-    const bool has_failed = risk->backup_failed_ms > risk->backup_ms;
+    const char *failure =
+        risk->backup_failed_ms > risk->backup_ms ? risk->backup_failure : node->bars.problem;
+    const bool has_failed = *failure != '\0';
     const struct slice erasure_failure = slice_of_text(node->erase.batch_problem);
     json_t *report = json_pack(
         "{s:i, s:i, s:i, s:i, s:i, s:o, s:o, s:I, s:o, s:o*, s:i, s:o*, s:i, s:o*, s:i, s:o*, s:i}",
@@ -140,9 +142,8 @@ json_t *risk_report(struct risk *risk, struct node *node)
         risk->verified_ms == 0 ? NULL : json_integer(age_ms(node->turn.unix_ms, risk->verified_ms)),
         "backup_warnings", has_warning, "backup_warning",
         has_warning ? report_text(slice_of_text(risk->backup_warning)) : NULL, "backup_failed",
-        has_failed, "backup_failure",
-        has_failed ? report_text(slice_of_text(risk->backup_failure)) : NULL, "erasure_failed",
-        erasure_failure.size > 0, "erasure_failure",
+        has_failed, "backup_failure", has_failed ? report_text(slice_of_text(failure)) : NULL,
+        "erasure_failed", erasure_failure.size > 0, "erasure_failure",
         erasure_failure.size > 0 ? report_text(erasure_failure) : NULL, "upgrade_pending",
         formats->active < formats->supported);
     json_object_set_new(report, "hints_held_back", json_integer(hints_are_held_back(node)));

@@ -167,7 +167,7 @@ restore:
   # A backup's label, or else a time such as 2026-12-24T17:30:00Z. Without either, the newest backup.
   label: ""
   until: ""
-  # Allows backup.destination to be the same as `from`. Set it only if the old cluster is gone.
+  # Lets the scheduled backups continue in the old cluster's destination. Set it only if the old cluster is gone.
   takeOver: false
 
 ingress:

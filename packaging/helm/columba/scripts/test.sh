@@ -1,5 +1,5 @@
-# For `helm test`, after api.sh, with the arguments NODES HAS_BACKUPS WORKLOADS URLS. All nodes are healthy, a read reaches
-# every replica, the other parts run with their current values, and backups work. It stores no messages.
+# For `helm test`, after api.sh, with the arguments NODES HAS_BACKUPS WORKLOADS URLS [--take-over]. All nodes are healthy, a read
+# reaches every replica, the other parts run with their current values, and backups work. It stores no messages.
 # shellcheck shell=bash disable=SC2317
 deadline=$((SECONDS + 120))
 status=0
@@ -34,7 +34,7 @@ backups_work() {
         jq -e --arg node "$node" 'any(.backups[].nodes[]; . == $node)' <<<"$list" >/dev/null || is_needed=true
         columbactl --format json info --node "$node" | jq -e '.risk.backup_failed == false' >/dev/null || is_needed=true
     done
-    [[ $is_needed == false ]] || columbactl backup
+    [[ $is_needed == false ]] || columbactl backup "$@"
 }
 
 columbactl topology wait --timeout 60000
@@ -47,5 +47,5 @@ done
 for url in $4; do
     check "$url does not answer." answers "$url"
 done
-[[ $2 == false ]] || backups_work || die "Failed: the nodes cannot back up."
+[[ $2 == false ]] || backups_work "${@:5}" || die "Failed: the nodes cannot back up."
 exit $status

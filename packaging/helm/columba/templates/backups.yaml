@@ -1,8 +1,12 @@
 {{- $backup := .Values.backup }}
 {{- if $backup.destination }}
+{{- $arguments := list (printf "--keep=%d" (int $backup.keep)) }}
+{{- if .Values.restore.takeOver }}
+{{- $arguments = append $arguments "--take-over" }}
+{{- end }}
 {{- range list
-      (dict "name" "backup" "schedule" $backup.schedule "argument" (printf "--keep=%d" (int $backup.keep)))
-      (dict "name" "verify" "schedule" $backup.verifySchedule "argument" "verify") }}
+      (dict "name" "backup" "schedule" $backup.schedule "arguments" $arguments)
+      (dict "name" "verify" "schedule" $backup.verifySchedule "arguments" (list "verify")) }}
 ---
 apiVersion: batch/v1
 kind: CronJob
@@ -17,7 +21,7 @@ spec:
       backoffLimit: 0
       template:
         {{- $pod := include "columba.clientPod" (dict "root" $ "component" .name "identity" "backup" "restart" "Never"
-              "command" (list "columbactl" "backup" .argument)) }}
+              "command" (concat (list "columbactl" "backup") .arguments)) }}
         {{- include "columba.pod" (list $ "tools" .name $pod) | nindent 8 }}
 {{- end }}
 {{- end }}

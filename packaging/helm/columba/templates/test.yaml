@@ -18,6 +18,9 @@
 {{- $hasBackups := .Values.backup.destination | empty | not | toString }}
 {{- $script := print (.Files.Get "scripts/api.sh") (.Files.Get "scripts/test.sh") | replace "$" "$$" }}
 {{- $command := list "bash" "-c" $script "test" (include "columba.count" .) $hasBackups (join " " $workloads) (join " " $urls) }}
+{{- if .Values.restore.takeOver }}
+{{- $command = append $command "--take-over" }}
+{{- end }}
 {{- $own := include "columba.clientPod" (dict "root" . "component" "test" "identity" "operator" "restart" "Never"
       "command" $command "account" (print $name "-test")) }}
 {{- $pod := include "columba.pod" (list . "tools" "test" $own) | fromYaml }}

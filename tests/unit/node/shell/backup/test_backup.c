@@ -14,13 +14,13 @@ static void a_backup_has_every_file_under_its_hash_and_says_whose_and_of_when(vo
     fault_set("fsync rename", 0, 0);
     make("a");
     assert_string_equal(fault_calls_made(), "fsync fsync fsync " /* three folders are new */
+                                            "fsync fsync fsync " /* and the ledger's id */
                                             "fsync rename fsync rename fsync rename fsync "
                                             "fsync rename fsync "   /* the manifest comes last */
                                             "fsync rename fsync "); /* but for its cache */
-    assert_like(
-        fault_synced(),
-        printed("* root n1 .copy=11 .copy=12 .copy=3 files a.json.new=%zu n1 .summaries.new=* n1 ",
-                strlen(file_text("root/n1/a.json"))));
+    assert_like(fault_synced(), printed("* root n1 ids ledger root .copy=11 .copy=12 .copy=3 files "
+                                        "a.json.new=%zu n1 .summaries.new=* n1 ",
+                                        strlen(file_text("root/n1/a.json"))));
     assert_result(3, STORE_BYTES, 3, STORE_BYTES);
     assert_int_equal(seen.bytes, STORE_BYTES);
     assert_false(result.has_gap);
@@ -31,7 +31,7 @@ static void a_backup_has_every_file_under_its_hash_and_says_whose_and_of_when(vo
     assert_int_equal(mode_of(copy_of("now")), 0640);
     assert_whole("a", 0);
     assert_like(manifest_says("a", ""),
-                "{*,format:3,hash:*,keys:{plain:23},label:a,log_end:7,"
+                "{*,format:3,hash:*,keys:{plain:23},label:a,ledger:*,log_end:7,"
                 "record:{cluster:c,directory_id:d,node:n1,*},*,store:0123-abcd,*}");
     assert_string_equal(manifest_says("a", "software"), "columba " COLUMBA_VERSION);
     assert_int_equal(atoi(manifest_says("a", "data_format")), CLUSTER_FORMAT_MIN);
@@ -401,6 +401,7 @@ static void whichever_call_fails_it_is_told_and_no_half_backup_has_a_name(void *
                           "IO: cannot create /root/n1: Input/output error\n"
                           "IO: cannot create /root/n1/files: Input/output error\n"
                           "IO: cannot open /root/n1/lock: Input/output error\n"
+                          "IO: cannot open the ledger in /root: Input/output error\n"
                           "IO: cannot link: Input/output error\n"
                           "IO: cannot create /root/n1/files/.copy: Input/output error\n"
                           "IO: cannot write /root/n1/files/.copy: Input/output error\n"
@@ -623,7 +624,7 @@ static void all_files_that_no_backup_names_go(void **state)
     file_put("root/n1/files/z", "");
     make("a");
     assert_false(is_there("root/n1/files/0") || is_there("root/n1/files/z"));
-    fault_set("scandir", 3, EIO); /* behind those of the root and the manifests */
+    fault_set("scandir", 5, EIO); /* behind those of the root, the ledger and the manifests */
     assert_int_equal(made("b"), ERR_IO);
     assert_like(text, "cannot read */data/backup: Input/output error");
 }

@@ -89,13 +89,16 @@ static void rebuilt_nodes_keep_the_destination_and_an_emptied_cluster_does_not(v
     assert_string_equal(timed_kept(), "23");
 }
 
-static void a_restored_cluster_inherits_the_destination_unless_its_source_goes_on(void **state)
+static void a_restored_cluster_may_take_over_unless_its_source_goes_on(void **state)
 {
     (void)state;
     order.keep = 2;
     node_become("a1", "b1", NULL);
     make(timed(1));
     node_become("a2", "b2", "a1");
+    assert_int_equal(made(timed(2)), ERR_WRONG_CLUSTER);
+    assert_non_null(strstr(text, "--take-over"));
+    order.takes_over = true;
     make(timed(2));
     node_become("a3", "b3", "a1");
     make(timed(3));
@@ -107,6 +110,32 @@ static void a_restored_cluster_inherits_the_destination_unless_its_source_goes_o
     assert_string_equal(timed_kept(), "2356");
     node_become("a3", "b3", NULL);
     assert_int_equal(made(timed(7)), ERR_WRONG_CLUSTER);
+}
+
+static void a_departed_nodes_backups_expire_with_the_others(void **state)
+{
+    (void)state;
+    order.node = "gone";
+    make(timed(1));
+    make("precious");
+    file_put("data/store/CURRENT", "later");
+    make(timed(2));
+    order.node = "gone too";
+    make(timed(2));
+    file_put("root/joining/files/first", "of a backup that has no manifest yet");
+    order.node = "n1";
+    make(timed(2));
+    order.keep = 3;
+    make(timed(3));
+    make(timed(4));
+    assert_string_equal(names_in("root/gone"),
+                        printed(".summaries %s.json files lock precious.json ", timed(2)));
+    make(timed(5));
+    assert_string_equal(names_in("root"), "gone joining ledger n1 ");
+    assert_false(is_there(printed("root/gone/files/%s", hash_of("later"))));
+    assert_true(is_there(printed("root/gone/files/%s", hash_of("now"))));
+    assert_true(is_there("root/joining/files/first"));
+    assert_string_equal(result.retention_problem, "");
 }
 
 static void a_file_that_was_overwritten_or_found_corrupt_is_copied_again(void **state)
@@ -168,7 +197,8 @@ int test_backup_retention(void)
         TEST(labelled_backups_and_the_last_verified_one_stay),
         TEST(a_backup_stays_if_its_age_or_its_rank_says_so),
         TEST(rebuilt_nodes_keep_the_destination_and_an_emptied_cluster_does_not),
-        TEST(a_restored_cluster_inherits_the_destination_unless_its_source_goes_on),
+        TEST(a_restored_cluster_may_take_over_unless_its_source_goes_on),
+        TEST(a_departed_nodes_backups_expire_with_the_others),
         TEST(a_file_that_was_overwritten_or_found_corrupt_is_copied_again),
         TEST(a_backup_that_is_pruned_during_a_verification_is_not_damage),
         TEST(a_snapshot_keeps_its_time_when_it_is_copied),

@@ -178,6 +178,65 @@ static void erasure_put(const struct id *subject, unsigned scope)
     file_put(printed("root/.erasures/%s-%u-9999999999999", name, scope), "");
 }
 
+static struct key_bytes profile_key(const struct id *user)
+{
+    return row_key_encode(&(struct row_key){.token = token_of_partition(PARTITION_USER, user),
+                                            .partition = *user,
+                                            .table = TABLE_USER});
+}
+
+static void ledger_unname(const char *label)
+{
+    json_t *manifest = NULL;
+    assert_int_equal(manifest_read(NULL, at("root/a"), printed("%s.json", label), &manifest, text),
+                     COLUMBA_OK);
+    assert_int_equal(json_object_del(manifest, "ledger"), 0);
+    assert_int_equal(manifest_write(NULL, at("root/a"), manifest, text), COLUMBA_OK);
+    json_decref(manifest);
+}
+
+static void a_copy_without_the_hidden_ledger_has_its_erasures_or_is_refused(void **state)
+{
+    (void)state;
+    const struct id user = id_of_name(ID_USER, slice_of_text("erased"));
+    data_open("a", "a", ONE);
+    cell_write(profile_key(&user),
+               &(struct cell){COLUMN_USER_NAME, .timestamp = 1, .value = slice_of_text("erased")});
+    back_up("old");
+    ledger_unname("old");
+    erasure_put(&user, ERASE_USER);
+    back_up("new");
+    assert_true(tree_remove(at("root/.erasures")));
+    asked.label = "old";
+    restore("a", ONE);
+    assert_true(cell_read(profile_key(&user), COLUMN_ERASED).size > 0);
+
+    data_close();
+    assert_true(tree_remove(at("new")) && tree_remove(at("root/ledger")));
+    file_put("root/ledger/ids/00000000000000000000000000000000", ""); /* a later ledger */
+    assert_refused(ONE, ERR_NOT_FOUND, "the backup's ledger is missing*--without-ledger");
+    asked.label = "new";
+    assert_refused(ONE, ERR_NOT_FOUND, "the backup's ledger is missing*");
+    asked.lacks_ledger = true;
+    restore("a", ONE);
+    asked = (struct restore_options){0};
+    assert_int_equal(unlink(at("root/a/new.json")), 0);
+    restore("a", ONE); /* as 0.6.0 leaves a destination without erasures */
+}
+
+static void a_damaged_bar_fails_the_restore(void **state)
+{
+    (void)state;
+    static const char *const files[] = {"{", "{\"format\": 2, \"rows\": []}",
+                                        "{\"format\": 1, \"rows\": [[\"00\", \"01\"]]}"};
+    data_open("a", "a", ONE);
+    back_up("1");
+    for (size_t i = 0; i < sizeof files / sizeof *files; i++) {
+        file_put("root/ledger/day-999999/bars-9999999999999-0", files[i]);
+        assert_refused(ONE, ERR_IO, "cannot read the ledger in *");
+    }
+}
+
 /* There are no member rows, as on a node that does not restore the conversations' ranges. */
 static void pending_events_bring_no_erased_inbox_row_back(void **state)
 {
@@ -247,6 +306,8 @@ int test_restore_reads(void)
         TEST(a_range_comes_from_its_replicas_on_any_of_the_rings_and_from_no_other_node),
         TEST(damage_among_local_rows_is_not_passed_over),
         TEST(pending_events_bring_no_erased_inbox_row_back),
+        TEST(a_copy_without_the_hidden_ledger_has_its_erasures_or_is_refused),
+        TEST(a_damaged_bar_fails_the_restore),
         TEST(interleaved_scans_take_few_requests_and_bounded_memory),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

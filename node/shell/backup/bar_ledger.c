@@ -1,0 +1,294 @@
+#include "node/shell/backup/bar_ledger.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "base/assert.h"
+#include "base/wall_clock.h"
+#include "node/core/machine/tasks.h"
+#include "node/core/machine/user_bars.h"
+#include "node/shell/backup/manifest.h"
+#include "node/shell/config/config.h"
+#include "node/shell/os/path.h"
+#include "node/store/row/row.h"
+
+#define BARS_PREFIX "bars-"
+#define BARS_FORMAT 1
+/* The replica that recorded a bar first may have no part in the backup, and clocks differ. */
+#define OVERLAP_MS LEDGER_HOUR_MS
+
+/* ---- what a bar is ---- */
+
+/* The placeholder is one tick older than the ban, so that any copy that has the name wins. */
+static void ban_write(struct row_writer *out, struct slice row)
+{
+    struct cell ban;
+    struct cell cell;
+    static const uint8_t leaving[] = {COLUMN_MEMBER_LEFT_AT, COLUMN_MEMBER_READS};
+    if (!row_find(row, COLUMN_MEMBER_BANNED, &ban) || ban.timestamp == 0) {
+        return;
+    }
+    const bool is_named = ban.value.size > 0 && !ban_is_unnamed(ban.value);
+    const uint64_t act = ban.timestamp + ban_is_unnamed(ban.value);
+    for (size_t i = 0; i < sizeof leaving; i++) {
+        /* Those of a later act would let the user in again. */
+        if (row_find(row, leaving[i], &cell) && cell.timestamp <= act) {
+            row_writer_cell(out, &cell);
+        }
+    }
+    if (is_named) {
+        ban.value = slice_of_text(BAN_UNNAMED);
+        ban.timestamp--;
+    }
+    row_writer_cell(out, &ban);
+}
+
+static void columns_write(struct row_writer *out, struct slice row, uint8_t column)
+{
+    struct row_reader reader;
+    struct cell cell;
+    (void)row_reader_init(&reader, row);
+    while (row_reader_next(&reader, &cell)) {
+        if (cell.column == column) {
+            row_writer_cell(out, &cell);
+        }
+    }
+}
+
+bool bar_of_row(struct slice key, struct slice row, struct bar *out_bar)
+{
+    struct row_writer out;
+    const uint8_t table = row_key_table(key);
+    if (table != TABLE_MEMBER && table != TABLE_POSITION && table != TABLE_WIDE) {
+        return false;
+    }
+    row_writer_init(&out, out_bar->row, sizeof out_bar->row);
+    if (table == TABLE_MEMBER) {
+        ban_write(&out, row);
+    } else if (table == TABLE_POSITION) {
+        columns_write(&out, row, COLUMN_POSITION_UNLINKED);
+        columns_write(&out, row, COLUMN_POSITION_SUSPENDED);
+    } else if (key_row_is_of_unlink(key, row)) {
+        columns_write(&out, row, COLUMN_WIDE_LAST);
+    }
+    if (out.cells == 0 || out.writer.failed) {
+        return false;
+    }
+    COLUMBA_ASSERT(key.size <= KEY_MAX_BYTES);
+    out_bar->row_bytes = (uint16_t)row_writer_done(&out).size;
+    out_bar->key.size = (uint8_t)key.size;
+    memcpy(out_bar->key.bytes, key.data, key.size);
+    return true;
+}
+
+/* ---- writing ---- */
+
+/* NULL: no memory. */
+static json_t *file_make_of(const struct bar *bars, size_t count)
+{
+    json_t *rows = json_array();
+    for (size_t i = 0; i < count; i++) {
+        char key[2 * KEY_MAX_BYTES + 1];
+        char row[2 * BAR_ROW_MAX_BYTES + 1];
+        sodium_bin2hex(key, sizeof key, bars[i].key.bytes, bars[i].key.size);
+        sodium_bin2hex(row, sizeof row, bars[i].row, bars[i].row_bytes);
+        if (json_array_append_new(rows, json_pack("[s, s]", key, row)) != 0) {
+            json_decref(rows);
+            return nullptr;
+        }
+    }
+    return json_pack("{s:i, s:o}", "format", BARS_FORMAT, "rows", rows);
+}
+
+/* The name has a random end, so that a clock that was set back replaces no file. */
+static bool file_create(struct s3 *s3, const char *backups, const struct bar *bars, size_t count)
+{
+    char day[PATH_MAX];
+    char name[64];
+    uint64_t unique;
+    const uint64_t unix_ms = wall_clock_ms();
+    randombytes_buf(&unique, sizeof unique);
+    ledger_day_print(day, backups, unix_ms);
+    (void)snprintf(name, sizeof name, BARS_PREFIX "%" PRIu64 "-%016" PRIx64, unix_ms, unique);
+    json_t *file = file_make_of(bars, count);
+    const bool is_created = file != nullptr && ledger_folder_make(day) &&
+                            ledger_file_create(s3, day, name, file) &&
+                            ledger_folder_sync(backups, day);
+    json_decref(file);
+    return is_created;
+}
+
+enum columba_error bar_ledger_record(struct s3 *s3, struct ledger_check *check,
+                                     const struct bar *bars, size_t count, char *out_text)
+{
+    const char *refusal = ledger_refusal(s3, check);
+    if (refusal != nullptr) {
+        (void)snprintf(out_text, TASK_TEXT_BYTES, "%s", refusal);
+        return ERR_IO;
+    }
+    const bool is_recorded =
+        count == 0 || file_create(s3, s3->config->backup_directory, bars, count);
+    if (!is_recorded) {
+        *check = (struct ledger_check){}; /* it may have been unable to read, too */
+        (void)snprintf(out_text, TASK_TEXT_BYTES,
+                       "cannot write to the ledger in backup_directory: %.100s",
+                       destination_problem(s3));
+    }
+    return is_recorded ? COLUMBA_OK : ERR_IO;
+}
+
+/* ---- reading ---- */
+
+static bool hex_read(const json_t *text, uint8_t *buffer, size_t size, struct slice *out_bytes)
+{
+    *out_bytes = slice_of(buffer, 0);
+    return json_is_string(text) &&
+           sodium_hex2bin(buffer, size, json_string_value(text), json_string_length(text), nullptr,
+                          &out_bytes->size, nullptr) == 0;
+}
+
+/* Whoever can write to the folder may have made it, and a malformed row would stop the node. */
+static bool bar_parse(const json_t *pair, struct bar *out_bar)
+{
+    uint8_t key_bytes[KEY_MAX_BYTES];
+    uint8_t row_bytes[BAR_ROW_MAX_BYTES];
+    struct slice key;
+    struct slice row;
+    struct row_key decoded;
+    return hex_read(json_array_get(pair, 0), key_bytes, sizeof key_bytes, &key) &&
+           hex_read(json_array_get(pair, 1), row_bytes, sizeof row_bytes, &row) &&
+           row_key_decode(key, &decoded) && row_check(decoded.table, row) == COLUMBA_OK &&
+           bar_of_row(key, row, out_bar);
+}
+
+static bool bar_add(struct bar_ledger *ledger, const json_t *pair)
+{
+    if (ledger->count == ledger->capacity) {
+        struct bar *all = reallocarray(ledger->all, 2 * ledger->count + 1, sizeof(*all));
+        if (all == nullptr) {
+            return false;
+        }
+        ledger->all = all;
+        ledger->capacity = 2 * ledger->count + 1;
+    }
+    if (!bar_parse(pair, &ledger->all[ledger->count])) {
+        errno = EBADMSG;
+        return false;
+    }
+    ledger->count++;
+    return true;
+}
+
+static bool file_load(struct bar_ledger *ledger, struct s3 *s3, const char *path)
+{
+    json_error_t problem;
+    json_t *file = destination_json_read(s3, path, &problem);
+    const json_t *rows = json_object_get(file, "rows");
+    bool is_loaded = manifest_number(file, "format") == BARS_FORMAT && json_is_array(rows);
+    errno = EBADMSG;
+    for (size_t i = 0; is_loaded && i < json_array_size(rows); i++) {
+        is_loaded = bar_add(ledger, json_array_get(rows, i));
+    }
+    json_decref(file);
+    return is_loaded;
+}
+
+static bool day_load(struct bar_ledger *ledger, struct s3 *s3, const char *day, uint64_t since_ms)
+{
+    json_t *names = destination_list(s3, day);
+    bool is_loaded = names != nullptr;
+    for (size_t i = 0; is_loaded && i < json_array_size(names); i++) {
+        char path[PATH_MAX];
+        const char *name = json_string_value(json_array_get(names, i));
+        path_print(path, "%s/%s", day, name);
+        is_loaded =
+            !ledger_name_is_from(name, BARS_PREFIX, since_ms) || file_load(ledger, s3, path);
+    }
+    json_decref(names);
+    return is_loaded;
+}
+
+static int key_compare(const void *key, const void *bar)
+{
+    return slice_compare(*(const struct slice *)key, key_slice(&((const struct bar *)bar)->key));
+}
+
+static int bar_compare(const void *a, const void *b)
+{
+    const struct slice key = key_slice(&((const struct bar *)a)->key);
+    return key_compare(&key, b);
+}
+
+static bool bar_merge(struct bar *into, const struct bar *other)
+{
+    struct arena arena;
+    struct slice merged;
+    struct bar bar;
+    const struct slice key = key_slice(&into->key);
+    const struct slice versions[] = {bar_row(into), bar_row(other)};
+    arena_init(&arena, memory_system(), MIB);
+    const bool is_merged =
+        row_merge(row_key_table(key), versions, 2, &arena, &merged) == COLUMBA_OK &&
+        bar_of_row(key, merged, &bar);
+    arena_clear(&arena);
+    if (is_merged) {
+        *into = bar;
+    }
+    return is_merged;
+}
+
+/* Every replica records a bar, and a user may be barred more than once. */
+static bool ledger_compact(struct bar_ledger *ledger)
+{
+    size_t kept = 0;
+    if (ledger->count > 0) {
+        qsort(ledger->all, ledger->count, sizeof(*ledger->all), bar_compare);
+    }
+    for (size_t i = 0; i < ledger->count; i++) {
+        if (kept == 0 || bar_compare(&ledger->all[kept - 1], &ledger->all[i]) != 0) {
+            ledger->all[kept] = ledger->all[i];
+            kept++;
+        } else if (!bar_merge(&ledger->all[kept - 1], &ledger->all[i])) {
+            errno = ENOMEM;
+            return false;
+        }
+    }
+    ledger->count = kept;
+    return true;
+}
+
+bool bar_ledger_load(struct bar_ledger *ledger, struct s3 *s3, const char *backups,
+                     uint64_t since_ms)
+{
+    char folder[PATH_MAX];
+    const uint64_t from_ms = since_ms > OVERLAP_MS ? since_ms - OVERLAP_MS : 0;
+    path_print(folder, "%s/" LEDGER_NAME, backups);
+    json_t *names = destination_list(s3, folder);
+    if (names == nullptr) {
+        return errno == ENOENT;
+    }
+    bool is_loaded = true;
+    for (size_t i = 0; is_loaded && i < json_array_size(names); i++) {
+        char day[PATH_MAX];
+        const char *name = json_string_value(json_array_get(names, i));
+        path_print(day, "%s/%s", folder, name);
+        is_loaded = !ledger_name_is_from(name, LEDGER_DAY_PREFIX, from_ms / LEDGER_DAY_MS) ||
+                    (day_load(ledger, s3, day, from_ms) && ledger_compact(ledger));
+    }
+    json_decref(names);
+    return is_loaded;
+}
+
+const struct bar *bar_ledger_find(const struct bar_ledger *ledger, struct slice key)
+{
+    return ledger->count == 0
+               ? nullptr
+               : bsearch(&key, ledger->all, ledger->count, sizeof(*ledger->all), key_compare);
+}
+
+void bar_ledger_clear(struct bar_ledger *ledger)
+{
+    free(ledger->all);
+    *ledger = (struct bar_ledger){};
+}

@@ -1,0 +1,50 @@
+/*
+ * Bars in the ledger (ledger.h). A bar is a ban, a suspension or the unlinking of a device. The
+ * lifting of one is recorded in the same way.
+ *
+ *   ledger/day-N/bars-UNIX_MS-RANDOM  {"format": 1, "rows": [[row key, row], …]}, in hexadecimal
+ *
+ * Each row holds only the cells of the bar, with their write timestamps. A restore merges them as a
+ * repair would, so the newest decision wins, and an entry may be repeated or come in any order.
+ */
+#ifndef COLUMBA_NODE_SHELL_BAR_LEDGER_H
+#define COLUMBA_NODE_SHELL_BAR_LEDGER_H
+
+#include "node/shell/backup/ledger.h"
+#include "node/store/row/key.h"
+
+/* A ban has the largest row, because of the times in which the user may read. */
+#define BAR_ROW_MAX_BYTES (128U + READING_WINDOWS_MAX * 16U)
+
+struct bar {
+    struct key_bytes key;
+    uint16_t row_bytes;
+    uint8_t row[BAR_ROW_MAX_BYTES];
+};
+
+static inline struct slice bar_row(const struct bar *bar)
+{
+    return slice_of(bar->row, bar->row_bytes);
+}
+
+/* False: the valid row, or mutation, sets and lifts no bar. A ban loses the user's name. */
+bool bar_of_row(struct slice key, struct slice row, struct bar *out_bar);
+
+/* Zero is an empty one. */
+struct bar_ledger {
+    struct bar *all; /* ascending by key, each key once */
+    size_t count;
+    size_t capacity;
+};
+
+/* Durably. ERR_IO: out_text (TASK_TEXT_BYTES) says why. Without bars it only checks that it may. */
+enum columba_error bar_ledger_record(struct s3 *s3, struct ledger_check *check,
+                                     const struct bar *bars, size_t count, char *out_text);
+/* Adds those that a backup of `since_ms` may lack. A missing ledger is empty. False: errno. */
+[[nodiscard]] bool bar_ledger_load(struct bar_ledger *ledger, struct s3 *s3, const char *backups,
+                                   uint64_t since_ms);
+/* NULL: the row has none. */
+const struct bar *bar_ledger_find(const struct bar_ledger *ledger, struct slice key);
+void bar_ledger_clear(struct bar_ledger *ledger);
+
+#endif
