@@ -17,7 +17,7 @@ if(COLUMBA_ROCKSDB)
 endif()
 pkg_check_modules(EXPAT REQUIRED IMPORTED_TARGET expat)
 columba_library(columba_shell
-    FOLDERS admin audit backup io maintenance monitor net os push report ring storage topology
+    FOLDERS admin audit backup io maintenance monitor net os push report restore ring storage topology
     SOURCES drain.c hints.c latencies.c node.c totals.c turn.c
     LIBS columba_config columba_core columba_gossip columba_proto columba_ring columba_trust
         columba_metrics columba_outbound columba_upgrade ${shell_store} PkgConfig::CARES PkgConfig::EXPAT

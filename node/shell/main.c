@@ -36,7 +36,7 @@
 #include "node/shell/node.h"
 #include "node/shell/topology/departure.h"
 #include "node/shell/topology/ring_join.h"
-#include "node/shell/backup/restore.h"
+#include "node/shell/restore/restore.h"
 #include "node/shell/os/readiness.h"
 #include "node/shell/os/sandbox.h"
 #include "node/shell/config/units.h"

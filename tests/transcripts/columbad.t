@@ -12,8 +12,8 @@ ends with 0 if that is done, 1 for wrong usage or configuration, and 2 if it has
   ! Usage: columbad [-?] [-c|--config=FILE] [--rebuild] [--accept-data-loss]
   !         [--check-config] [--print-config] [--dry-run]
   !         [--check-data=DIRECTORY] [--check-audit=FILE] [--restore=DIRECTORY]
-  !         [--label=LABEL] [--until=TIME] [--accept-new-key] [--upgrade-data]
-  !         [--version] [-?|--help] [--usage]
+  !         [--label=LABEL] [--until=TIME] [--accept-new-key] [--without-ledger]
+  !         [--upgrade-data] [--version] [-?|--help] [--usage]
   [1]
 
 The help is grouped by task and fits in 80 columns.
@@ -48,6 +48,9 @@ The help is grouped by task and fits in 80 columns.
                                    backups
         --accept-new-key           restore under another cluster key, which
                                    locks out all existing identities
+        --without-ledger           restore although the ledger is lost, which
+                                   undoes later erasures, bans, suspensions and
+                                   unlinks
   
   Upgrade old data and exit:
         --upgrade-data             raise the data of a stopped cluster's node to

@@ -97,6 +97,7 @@ a moment. It needs no leave to listen.
   $ rm -r data1; columbad -c node1.yaml --restore backups --until "$moment"
   ! <now> INFO  restoring: backup monday of <now>, rolled forward from journals
   ! <now> INFO  restored: * rows, * bytes: start this node now (glob)
+  ! <now> WARN  restored: if this cluster replaces the old one, run 'columbactl backup --take-over' once it is up: * (glob)
   $ node_start 1; eventually is_ready 1; command columba history chat | grep -owE 'one|two|three'
   one
   two

@@ -12,7 +12,7 @@
 #include "node/core/coordinator/rows/partition_naming.h"
 #include "node/core/coordinator/write.h"
 #include "node/core/machine/answer.h"
-#include "node/core/machine/user_bars.h"
+#include "node/core/coordinator/records/user_bars.h"
 #include "node/core/request/begin.h"
 #include "node/core/request/table.h"
 #include "node/core/state.h"

@@ -7,7 +7,7 @@
 #include "base/assert.h"
 #include "base/wall_clock.h"
 #include "node/core/machine/tasks.h"
-#include "node/core/machine/user_bars.h"
+#include "node/core/coordinator/records/user_bars.h"
 #include "node/shell/backup/manifest.h"
 #include "node/shell/config/config.h"
 #include "node/shell/os/path.h"

@@ -6,7 +6,7 @@
 #include "base/name.h"
 #include "node/core/machine/clock.h"
 #include "node/core/machine/record_type.h"
-#include "node/core/machine/user_bars.h"
+#include "node/core/coordinator/records/user_bars.h"
 #include "node/store/row/erased.h"
 #include "node/store/row/message_end.h"
 #include "proto/change.h"

@@ -9,7 +9,7 @@
 #include "node/shell/backup/backup.h"
 #include "node/shell/storage/directory.h"
 #include "node/shell/backup/manifest.h"
-#include "node/shell/backup/restore.h"
+#include "node/shell/restore/restore.h"
 #include "node/shell/storage/storage.h"
 #include "node/shell/os/tree.h"
 #include "node/store/files/file_cipher.h"

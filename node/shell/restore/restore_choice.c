@@ -1,4 +1,4 @@
-#include "node/shell/backup/restore_choice.h"
+#include "node/shell/restore/restore_choice.h"
 
 #include <errno.h>
 #include <stdarg.h>

@@ -1,4 +1,4 @@
-#include "node/core/machine/user_bars.h"
+#include "node/core/coordinator/records/user_bars.h"
 
 #include "base/assert.h"
 #include "node/store/row/row.h"

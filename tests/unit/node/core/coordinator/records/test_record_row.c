@@ -8,7 +8,7 @@
 
 #include "node/core/coordinator/records/record_row.h"
 #include "node/core/machine/record_type.h"
-#include "node/core/machine/user_bars.h"
+#include "node/core/coordinator/records/user_bars.h"
 #include "proto/device_keys.h"
 
 constexpr uint64_t NOW_MS = 1'800'000'000'000;

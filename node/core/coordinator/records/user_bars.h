@@ -3,8 +3,8 @@
  * POSITION rows themselves. The rows among a user's keys (proto/device_keys.h) are in a partition
  * whose id depends on the keyspace, and does not tell whose it is.
  */
-#ifndef COLUMBA_NODE_CORE_MACHINE_USER_BARS_H
-#define COLUMBA_NODE_CORE_MACHINE_USER_BARS_H
+#ifndef COLUMBA_NODE_CORE_COORDINATOR_USER_BARS_H
+#define COLUMBA_NODE_CORE_COORDINATOR_USER_BARS_H
 
 #include "node/store/row/key.h"
 

@@ -3,7 +3,7 @@
 #define COLUMBA_NODE_SHELL_RESTORE_SOURCE_H
 
 #include "node/shell/backup/part_tables.h"
-#include "node/shell/backup/restore.h"
+#include "node/shell/restore/restore.h"
 #include "node/store/engine/engine.h"
 
 /* Set the first five fields. It must not move while it is open. */

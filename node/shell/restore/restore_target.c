@@ -1,13 +1,13 @@
-#include "node/shell/backup/restore_target.h"
+#include "node/shell/restore/restore_target.h"
 
 #include <inttypes.h>
 
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/log.h"
-#include "node/core/machine/user_bars.h"
+#include "node/core/coordinator/records/user_bars.h"
 #include "node/core/task/cleanup/erasure_mark.h"
-#include "node/shell/backup/restore_bars.h"
+#include "node/shell/restore/restore_bars.h"
 #include "node/store/row/erased.h"
 #include "node/store/scan/union.h"
 #include "ring/document.h"

@@ -1,4 +1,4 @@
-#include "node/shell/backup/restore_locals.h"
+#include "node/shell/restore/restore_locals.h"
 
 #include <string.h>
 
@@ -6,7 +6,7 @@
 #include "base/cursor.h"
 #include "node/core/machine/recovery.h"
 #include "node/core/replica/log/user_log.h"
-#include "node/shell/backup/restore_bars.h"
+#include "node/shell/restore/restore_bars.h"
 #include "node/store/engine/change_log.h"
 #include "node/store/engine/id_bound.h"
 #include "node/store/row/erased.h"

@@ -5,8 +5,8 @@
 #ifndef COLUMBA_NODE_SHELL_RESTORE_LOCALS_H
 #define COLUMBA_NODE_SHELL_RESTORE_LOCALS_H
 
-#include "node/shell/backup/restore_source.h"
-#include "node/shell/backup/restore_target.h"
+#include "node/shell/restore/restore_source.h"
+#include "node/shell/restore/restore_target.h"
 
 /* Set the first two fields. */
 struct restore_locals {

@@ -1,4 +1,4 @@
-#include "node/shell/backup/restore_ring.h"
+#include "node/shell/restore/restore_ring.h"
 
 #include "node/core/coordinator/register_state.h"
 #include "node/shell/ring/cluster.h"

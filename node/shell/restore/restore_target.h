@@ -9,9 +9,9 @@
 
 #include "node/shell/backup/bar_ledger.h"
 #include "node/shell/backup/erasure_ledger.h"
-#include "node/shell/backup/restore.h"
-#include "node/shell/backup/restore_plan.h"
-#include "node/shell/backup/restore_ring.h"
+#include "node/shell/restore/restore.h"
+#include "node/shell/restore/restore_plan.h"
+#include "node/shell/restore/restore_ring.h"
 #include "node/store/row/key.h"
 
 /* Set the first six fields. */

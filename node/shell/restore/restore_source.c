@@ -1,4 +1,4 @@
-#include "node/shell/backup/restore_source.h"
+#include "node/shell/restore/restore_source.h"
 
 #include <errno.h>
 #include <fcntl.h>

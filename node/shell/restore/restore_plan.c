@@ -1,4 +1,4 @@
-#include "node/shell/backup/restore_plan.h"
+#include "node/shell/restore/restore_plan.h"
 
 #include <stdlib.h>
 #include <sys/param.h>

@@ -1,7 +1,7 @@
-#include "node/shell/backup/restore_bars.h"
+#include "node/shell/restore/restore_bars.h"
 
 #include "base/assert.h"
-#include "node/core/machine/user_bars.h"
+#include "node/core/coordinator/records/user_bars.h"
 #include "node/store/row/row.h"
 #include "ring/token.h"
 

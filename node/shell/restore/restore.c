@@ -1,4 +1,4 @@
-#include "node/shell/backup/restore.h"
+#include "node/shell/restore/restore.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -11,12 +11,12 @@
 #include "base/log.h"
 #include "proto/message_records.h"
 #include "node/shell/backup/lineage.h"
-#include "node/shell/backup/restore_choice.h"
-#include "node/shell/backup/restore_locals.h"
-#include "node/shell/backup/restore_plan.h"
-#include "node/shell/backup/restore_ring.h"
-#include "node/shell/backup/restore_source.h"
-#include "node/shell/backup/restore_target.h"
+#include "node/shell/restore/restore_choice.h"
+#include "node/shell/restore/restore_locals.h"
+#include "node/shell/restore/restore_plan.h"
+#include "node/shell/restore/restore_ring.h"
+#include "node/shell/restore/restore_source.h"
+#include "node/shell/restore/restore_target.h"
 #include "node/shell/os/path.h"
 #include "node/shell/os/tree.h"
 #include "node/shell/ring/cluster.h"

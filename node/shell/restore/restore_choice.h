@@ -10,7 +10,7 @@
 #include "node/shell/backup/backup_set.h"
 #include "node/shell/backup/bar_ledger.h"
 #include "node/shell/backup/erasure_ledger.h"
-#include "node/shell/backup/restore.h"
+#include "node/shell/restore/restore.h"
 
 /* Set the first three fields. */
 struct restore_choice {
