@@ -27,6 +27,8 @@ static const struct omission {
     {TABLE_KEY_PACKAGE, WHOLE_TABLE, "end-to-end encryption state, which belongs to devices"},
     {TABLE_REGISTER, WHOLE_TABLE, "ballots hold only among the replicas that promised them"},
     {TABLE_DEVICE, WHOLE_TABLE, "a copy must not notify devices; an unlink removes the token"},
+    {TABLE_CONVERSATION, COLUMN_CONVERSATION_CREATION,
+     "only for retries of a call to this cluster"},
     {TABLE_POSITION, COLUMN_POSITION_CONFIRMED, "a position in this cluster's logs"},
     {TABLE_POSITION, COLUMN_POSITION_CAUGHT_UP, "a position in this cluster's logs"},
     {TABLE_POSITION, COLUMN_POSITION_SEEN, "a session in this cluster"},
