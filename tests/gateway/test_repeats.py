@@ -465,6 +465,16 @@ class Repeats(Case):
 
         eventually(overwrites)
 
+    def test_only_a_creations_own_retry_finds_its_name_free(self) -> None:
+        ann = User(unique("ann"))
+        for naming in {"conversation": unique("room")}, {"generateName": True}:
+            call = Call(ann, "CreateConversation", members=[unique("ben")], **naming)
+            call.begin()
+            first, retry = call.attempt(), call.attempt()
+            self.assertEqual((first.status, retry.status, retry.body), (200, 200, first.body))
+            again = ann.ask("CreateConversation", **json.loads(first.body))
+            self.assert_error(again, 409, "already_exists")
+
     def test_a_client_that_still_waits_succeeds_with_the_time_from_the_error(self) -> None:
         scenario = self.scenario("SetContact")
         scenario.first.begin()

@@ -197,6 +197,21 @@ def test_flush_says_that_nobody_can_decrypt_yet(cluster, eventually):
     assert cluster.device("late").receive(60).text == "hello"
 
 
+def test_a_device_writes_to_a_user_again_after_an_erasure(cluster, eventually):
+    una, vic = cluster.device("anew-una"), cluster.device("anew-vic")
+    erased = columba.direct(una.user, vic.user)
+    una.send("old", to_user=vic.user)
+    assert vic.receive(60).text == "old"
+    cluster.run("columbactl", "erase", "conversation", erased, "--yes")
+    una.send("refused", to_user=vic.user)
+    eventually(lambda: any(message.failure for message in una.history(erased)))
+    una.send("new", to_user=vic.user)
+    got = vic.receive(60)
+    assert got.text == "new" and got.conversation != erased
+    vic.send("reply", to_user=una.user)
+    assert una.receive(60).conversation == got.conversation
+
+
 def test_files_are_guarded_and_released_by_the_collector(tmp_path, unreachable):
     def device(passphrase="right"):
         return columba.Device("gus", tmp_path, passphrase=passphrase, contacts=unreachable)
