@@ -48,11 +48,12 @@ static void a_copy_from_another_connection_leaves_the_open_poll_alone(void **sta
     world.clock = copy_clock + 1;
     device_listen(&ben);
 
-    struct event event = {.type = EVENT_REQUEST, .clock = copy_clock};
-    event.request.connection = UINT32_MAX;
-    event.request.request_id = post(N2, inbox_of("ann"));
-    event.request.node = NODE_NONE;
-    event.request.message = &copy;
+    const struct event event = {.type = EVENT_REQUEST,
+                                .clock = copy_clock,
+                                .request = {.connection = UINT32_MAX,
+                                            .request_id = post(N2, inbox_of("ann")),
+                                            .node = NODE_NONE,
+                                            .message = &copy}};
     stage_tell(world.stage, N1, &event);
 
     const struct message send = done(N1, sending("chat", "ann", "still there"));
