@@ -420,6 +420,7 @@ class Repeats(Case):
         ):
             with self.subTest(method):
                 scenario = self.scenario(method)
+                scenario.first()
                 with mock.patch.object(clock, "last_ms", clock.next_ms() + 3000):
                     scenario.later()
                 expected = scenario.state()
