@@ -158,7 +158,8 @@ static void on_deleted(struct call *call)
                                         .url = deletion->url,
                                         .conversation = deletion->holder.name,
                                         .message = deletion->holder.message};
-    call_then(call, columba_files_sweep(call->client, &sweep, &call->options.call), on_swept);
+    const struct columba_call service = {.timeout_ms = call->options.call.timeout_ms};
+    call_then(call, columba_files_sweep(call->client, &sweep, &service), on_swept);
 }
 
 static void delete_done(struct call *call)
