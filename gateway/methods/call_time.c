@@ -82,6 +82,15 @@ bool call_time_start(struct call *call, const ProtobufCMessage *input)
     return !lacks_time || arrival_time_set(call, input);
 }
 
+void call_time_forget_arrival(struct call *call)
+{
+    if (http_header(call->request, CALL_TIME_HEADER) == NULL) {
+        call->options.call.made_at_ms = 0;
+        free(call->restart.input);
+        call->restart.input = NULL;
+    }
+}
+
 void call_time_forbid_restart(struct call *call)
 {
     COLUMBA_ASSERT(call->method->repeat == REPEAT_STAMP);

@@ -25,6 +25,8 @@
 bool call_time_read(struct call *call);
 /* Gives a write without the header its time. False: it must not start; see the status. */
 bool call_time_start(struct call *call, const ProtobufCMessage *input);
+/* For a write whose time would tell a retry from a new call, which only the header's can. */
+void call_time_forget_arrival(struct call *call);
 /* For a write that must not run twice. Call it before you pass the options to the library. */
 void call_time_forbid_restart(struct call *call);
 /* True: the call must start again from `restart.input`, with the options that this has set. */

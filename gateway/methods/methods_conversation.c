@@ -2,7 +2,9 @@
 #include <columba_moderation.h>
 #include <columba_profile.h>
 
+#include "gateway/methods/call_time.h"
 #include "gateway/methods/methods.h"
+#include "proto/pair.h"
 
 static struct columba_future *create_start(struct call *call, const void *input)
 {
@@ -21,6 +23,10 @@ static struct columba_future *create_start(struct call *call, const void *input)
         .avatar = input_optional(request->avatar),
         .fields = input_attributes(call, request->fields, request->n_fields, false),
     };
+    /* Only a creation that can change an existing conversation could undo a later call. */
+    if (!request->join && !pair_is_named(slice_of_text(request->conversation))) {
+        call_time_forget_arrival(call);
+    }
     return input_is_valid(call)
                ? columba_conversation_create(call->client, &create, &call->options.call)
                : NULL;

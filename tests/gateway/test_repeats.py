@@ -455,6 +455,21 @@ class Repeats(Case):
                         (status, scenario.state() == between), [(200, False), (409, True)]
                     )
 
+    def test_creations_that_arrive_together_are_no_retries_of_each_other(self) -> None:
+        gateway = self.gateway(*JWT_KEY)
+        eventually(lambda: fetch("/readyz", url=gateway.url).status == 200)
+        for fields, count in ({"generateName": True}, 6), ({"conversation": unique("room")}, 1):
+            call = Call(User(unique("ann")), "CreateConversation", members=["ben", "cy"], **fields)
+            with ExitStack() as stack:
+                address = urlsplit(gateway.url).netloc
+                held = [stack.enter_context(closing(HTTPConnection(address))) for _ in range(6)]
+                with stalled(gateway):
+                    for connection in held:
+                        call.send_without_time(connection)
+                results = [json.loads(each.getresponse().read()) for each in held]
+            names = [each["conversation"] for each in results if "conversation" in each]
+            self.assertEqual((len(names), len(set(names))), (count, count), results)
+
     def test_a_prompt_write_without_a_time_overwrites_one_from_a_fast_clock(self) -> None:
         def overwrites() -> bool:
             ann, ahead = User(unique("ann")), {CALL_TIME: str(clock.next_ms() + 3000)}
