@@ -42,6 +42,7 @@ static void future_reset(struct columba_future *future, struct columba_client *c
     future->plain.user = slice_of(NULL, 0);
     future->secret = NULL;
     future->public_key = NULL;
+    future->conversation_name = NULL;
     future->message = (struct columba_id){{0}};
     future->stamp = 0;
     future->retention_s = 0;
