@@ -1,4 +1,3 @@
-#include "client/calls/first_load.h"
 #include "client/runtime/library.h"
 #include "proto/change.h"
 #include "proto/content.h"

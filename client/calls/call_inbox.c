@@ -4,7 +4,6 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
-#include "client/calls/first_load.h"
 #include "client/runtime/library.h"
 #include "proto/change.h"
 #include "proto/pair.h"

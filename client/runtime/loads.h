@@ -28,9 +28,12 @@ struct loads {
     uint64_t others_first_ms;
 };
 
-/* Returns the device that the load must name, because its first poll has left without this load's
- * time; zero: none. */
-struct id loads_note(struct loads *loads, const struct id *user, uint64_t now_ms);
+struct columba_future;
+
+/* Notes a load, and returns the device that its request names; zero: none. That is the call's
+ * device, or one whose first poll has left without this load's time. A zero `user` stands for the
+ * one that the call or the client's identity speaks for, if any. */
+struct id call_load_device(struct columba_future *future, struct id user);
 /* A device's first poll leaves. Returns the time of the user's first load; 0: there was none. */
 uint64_t loads_poll_begin(struct loads *loads, const struct id *user, const struct id *device);
 /* The nodes know the device now. */
