@@ -1,7 +1,7 @@
 /*
- * A member who returns. Deletions reach former members (deletion.h), but an inbox from an import or
- * an older data directory may still count what was deleted while its user was out. The coordinator
- * of the addition looks these messages up and records them as deleted in the inbox.
+ * A member who returns. Deletions reach former members (messages/deletion.h), but an inbox from an
+ * import or an older data directory may still count what was deleted while its user was out. The
+ * coordinator of the addition looks these messages up and records them as deleted in the inbox.
  *
  *   for each returning user: inbox row read -> its unread messages read -> deleted ones written
  *                                                ^-------------------------------'

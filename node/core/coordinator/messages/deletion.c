@@ -1,4 +1,4 @@
-#include "node/core/coordinator/members/deletion.h"
+#include "node/core/coordinator/messages/deletion.h"
 
 #include "base/assert.h"
 #include "base/hlc.h"

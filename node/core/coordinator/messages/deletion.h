@@ -13,8 +13,8 @@
  * The members come first. Whoever leaves between the two steps is then found by the second, and so
  * is whoever returns.
  */
-#ifndef COLUMBA_NODE_CORE_COORDINATOR_MEMBERS_DELETION_H
-#define COLUMBA_NODE_CORE_COORDINATOR_MEMBERS_DELETION_H
+#ifndef COLUMBA_NODE_CORE_COORDINATOR_MESSAGES_DELETION_H
+#define COLUMBA_NODE_CORE_COORDINATOR_MESSAGES_DELETION_H
 
 #include "node/core/coordinator/members/fanout.h"
 
