@@ -89,7 +89,7 @@ struct rings;
     X(REACTIONS, "reactions", false, "reactions outgrow their message's row")                      \
     X(COMMUNITY, "community", false, "profiles, threads, bans and suspension")                     \
     X(OUTCAST, "outcast", true, "a user chooses levels, and goes on after a ban or the like")      \
-    X(FOUNDERS, "founders", false, "services race for names, and take additions back")             \
+    X(FOUNDERS, "founders", true, "services race for names, and take additions back")              \
     X(FILES, "files", false, "files are sent, forwarded and swept")                                \
     X(SCRUB, "scrub", false, "repair runs in every seed")                                          \
     X(STUTTER, "stutter", false, "a host runs for 100 ms of every 400, and clients hedge")         \

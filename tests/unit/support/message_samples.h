@@ -201,6 +201,7 @@ static const struct message sample_messages[] = {
                              .avatar = TEXT("a.png"),
                              .fields = TEXT("fields"),
                              .encryption = 2,
+                             .if_exists = IF_EXISTS_JOIN,
                              .kind = 2,
                              .created_at_ms = 1700000000000,
                              .members = sample_members,

@@ -1,7 +1,6 @@
 #include "node/core/task/delivery/takeover.h"
 
 #include "base/assert.h"
-#include "node/core/coordinator/members/act_overridden.h"
 #include "node/core/coordinator/members/act_tell.h"
 #include "node/core/coordinator/messages/deletion.h"
 #include "node/core/coordinator/members/fanout.h"
@@ -12,6 +11,7 @@
 #include "node/core/coordinator/read/read.h"
 #include "node/core/state.h"
 #include "node/core/task/cleanup/garbage.h"
+#include "node/core/task/delivery/act_overridden.h"
 #include "node/core/task/delivery/push.h"
 #include "node/store/row/erased.h"
 #include "node/store/row/key.h"

@@ -197,7 +197,7 @@ static void conversations_ask(void)
         CALL(conversation_create, GIVEN(conversation_new, .name = T("garden"), TWO, .kind = 3,
                                         .created_at_ms = LARGE(7), .by = T("ann"))),
         CONVERSATION_CREATE, conversation_create, .name = S("garden"), BOTH, .kind = 3,
-        .created_at_ms = LARGE(7), .by = S("ann"));
+        .created_at_ms = LARGE(7), .by = S("ann"), .if_exists = IF_EXISTS_FAIL);
     ASKS_AT_LEVEL(CALL(conversation_get, T("garden")), CONVERSATION_GET, conversation_get, GARDEN);
     ASKS_AT_LEVEL(CALL(conversation_set, GIVEN(conversation_change, IN_GARDEN, .by = T("ann"),
                                                .title = T("Roses"), .may_send = 1, .may_add = 2)),
@@ -382,7 +382,8 @@ static void later_steps_and_other_kinds_ask(void)
         MEMBERS_CHANGE, members_change, GARDEN, BOTH, .kind = ACT_ROLE, .role = COLUMBA_ROLE_ADMIN);
     ASKS_AT_LEVEL(
         CALL(conversation_create, GIVEN(conversation_new, .name = T("garden"), .by = T("ann"))),
-        CONVERSATION_CREATE, conversation_create, .name = S("garden"), .by = S("ann"));
+        CONVERSATION_CREATE, conversation_create, .name = S("garden"), .by = S("ann"),
+        .if_exists = IF_EXISTS_FAIL);
     ASKS_AT_LEVEL(
         CALL(history_import, T("garden"),
              GIVEN(import_message, .id = OLD, .from = T("alice"),

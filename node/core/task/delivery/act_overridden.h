@@ -1,10 +1,10 @@
 /*
  * An act that only a minority stored is told when a replica takes it over, perhaps much later. By
- * then a later act's trace (act.h) may have overridden it, and no event would ever correct the
- * inboxes.
+ * then a later act's trace (members/act.h) may have overridden it, and no event would ever correct
+ * the inboxes.
  */
-#ifndef COLUMBA_NODE_CORE_COORDINATOR_ACT_OVERRIDDEN_H
-#define COLUMBA_NODE_CORE_COORDINATOR_ACT_OVERRIDDEN_H
+#ifndef COLUMBA_NODE_CORE_TASK_ACT_OVERRIDDEN_H
+#define COLUMBA_NODE_CORE_TASK_ACT_OVERRIDDEN_H
 
 #include "node/core/machine/op.h"
 #include "proto/act.h"

@@ -1,4 +1,4 @@
-#include "node/core/coordinator/members/act_overridden.h"
+#include "node/core/task/delivery/act_overridden.h"
 
 #include "base/assert.h"
 #include "node/core/coordinator/levels.h"
