@@ -21,11 +21,11 @@ Repeated with its id it is one message; the id serves no other text.
 
 A late message gets a new id, also when it is repeated, unless it is to keep its id.
 
-  $ quietly columba conversation create porch --member u0 ben; quietly columba send --from ben --to porch Newer
-  $ old=018bcff8-ccd8-7800-803d-f5d84369a476; late() { command columba send --from u0 --id $old "$@" Late; }
+  $ quietly columba conversation create porch --member ann ben; quietly columba send --from ben --to porch Newer
+  $ old=018bcfe5-6800-7000-8000-000765c9255b; late() { command columba send --from ann --id $old "$@" Late; }
   $ moved=$(late --to porch); [ "$moved" != $old ] && [ "$(late --to porch)" = "$moved" ] && echo moved once
   moved once
-  $ quietly columba conversation create attic --member u0 ben; quietly columba send --from ben --to attic Newer
+  $ quietly columba conversation create attic --member ann ben; quietly columba send --from ben --to attic Newer
   $ [ "$(late --to attic --keep-id)" = $old ] && echo kept
   kept
 
