@@ -14,7 +14,7 @@ set(library_parts columba_client_core columba_mls columba_trust columba_proto co
 
 # For unit tests, which reach what the library does not export.
 columba_library(columba_client
-    FOLDERS calls calls/login calls/tables database files runtime
+    FOLDERS calls calls/login calls/references calls/tables database files runtime
         secure secure/attachments secure/device_lists secure/groups secure/messages secure/recovery
         secure/reports
         store store/archive store/chat store/lists store/queue

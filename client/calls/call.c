@@ -4,7 +4,7 @@
 #include "base/bytes.h"
 #include "base/hlc.h"
 #include "base/name.h"
-#include "client/calls/file_reference.h"
+#include "client/calls/references/file_reference.h"
 #include "client/runtime/held_files.h"
 #include "client/runtime/library.h"
 #include "ring/consistency.h"

@@ -13,7 +13,7 @@
 #ifndef COLUMBA_CLIENT_FILES_CHECK_H
 #define COLUMBA_CLIENT_FILES_CHECK_H
 
-#include "client/calls/referrer.h"
+#include "client/calls/references/referrer.h"
 #include "client/files/pieces.h"
 
 /* Where a look searches, in this order. A library before 0.4.0 writes no references, so the last

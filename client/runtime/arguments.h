@@ -14,7 +14,7 @@
 #include <stddef.h>
 
 #include "columba.h"
-#include "columba_erase.h"
+#include "client/include/columba_erase.h"
 
 enum span_kind {
     SPAN_END,      /* of a struct's spans */

@@ -14,7 +14,7 @@ set(host_windows ${native} platform/windows)
 set(host_macos ${native} platform/posix platform/apple)
 set(host_phones ${gateway_only} platform/hosted platform/unicode platform/posix platform/apple
     platform/linux)
-set(client_folders core runtime calls calls/login calls/tables database files ${host_${SYSTEM}} bridge
+set(client_folders core runtime calls calls/login calls/references calls/tables database files ${host_${SYSTEM}} bridge
     secure secure/attachments secure/device_lists secure/groups secure/messages secure/recovery
     secure/reports
     store store/archive store/chat store/lists store/queue)

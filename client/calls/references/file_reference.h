@@ -10,8 +10,8 @@
  * On behalf of a user who does not own the file, the call first checks that this user can read it
  * (file_permission.h).
  */
-#ifndef COLUMBA_CLIENT_CALLS_FILE_REFERENCE_H
-#define COLUMBA_CLIENT_CALLS_FILE_REFERENCE_H
+#ifndef COLUMBA_CLIENT_CALLS_REFERENCES_FILE_REFERENCE_H
+#define COLUMBA_CLIENT_CALLS_REFERENCES_FILE_REFERENCE_H
 
 #include "client/runtime/library.h"
 

@@ -1,4 +1,4 @@
-#include "client/calls/referrer.h"
+#include "client/calls/references/referrer.h"
 
 #include "base/assert.h"
 #include "proto/content.h"

@@ -1,4 +1,4 @@
-#include "client/calls/file_permission.h"
+#include "client/calls/references/file_permission.h"
 
 #include "base/assert.h"
 #include "proto/sharing.h"

@@ -9,10 +9,10 @@
  *               conversation. References sort by author, so it tries the file's owner,
  *               FILE_INDEX_AUTHOR and, in a small conversation, the members.
  */
-#ifndef COLUMBA_CLIENT_CALLS_FILE_PERMISSION_H
-#define COLUMBA_CLIENT_CALLS_FILE_PERMISSION_H
+#ifndef COLUMBA_CLIENT_CALLS_REFERENCES_FILE_PERMISSION_H
+#define COLUMBA_CLIENT_CALLS_REFERENCES_FILE_PERMISSION_H
 
-#include "client/calls/referrer.h"
+#include "client/calls/references/referrer.h"
 
 typedef void file_permission_done(struct columba_future *future, bool is_granted);
 

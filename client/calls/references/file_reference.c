@@ -1,7 +1,7 @@
-#include "client/calls/file_reference.h"
+#include "client/calls/references/file_reference.h"
 
 #include "base/assert.h"
-#include "client/calls/file_permission.h"
+#include "client/calls/references/file_permission.h"
 #include "proto/change.h"
 #include "proto/content.h"
 #include "proto/file_rows.h"

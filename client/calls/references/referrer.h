@@ -1,6 +1,6 @@
 /* Reading what a reference points to, by its ids: does it still have the file? */
-#ifndef COLUMBA_CLIENT_CALLS_REFERRER_H
-#define COLUMBA_CLIENT_CALLS_REFERRER_H
+#ifndef COLUMBA_CLIENT_CALLS_REFERENCES_REFERRER_H
+#define COLUMBA_CLIENT_CALLS_REFERENCES_REFERRER_H
 
 #include "client/runtime/library.h"
 #include "proto/file_rows.h"
