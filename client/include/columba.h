@@ -476,7 +476,7 @@ struct columba_message_send {
 };
 #define COLUMBA_MOVE_AFTER_MS 2000
 /* The message keeps its id. If it is late, it may count as read before anybody has seen it. */
-#define COLUMBA_MOVE_NEVER UINT32_MAX
+#define COLUMBA_MOVE_NEVER 4294967295u
 
 /* Sends a message that the nodes can read, unless an application key is set; for the members'
  * devices alone: columba_secure_send. Its id carries the nodes' time, whatever the device's clock
