@@ -264,7 +264,7 @@ COLUMBA_API enum columba_error_code columba_options_set_cluster_name(
 COLUMBA_API enum columba_error_code columba_options_set_keyspace(struct columba_options *options,
                                                                  const char *name);
 /* Sets the contacts from COLUMBA_CONTACT and the keyspace from COLUMBA_KEYSPACE, as the commands
- * do. A variable that is unset or empty leaves its option as it is. INVALID. */
+ * do. A variable that is unset leaves its option as it is. INVALID, also for an empty one. */
 COLUMBA_API enum columba_error_code columba_options_read_environment(
     struct columba_options *options);
 /* Connections to each node, 1 to 8; default 1. */

@@ -138,7 +138,7 @@ static enum columba_error_code variable_read(
     enum columba_error_code (*set)(struct columba_options *options, const char *value))
 {
     const char *value = process_variable(name);
-    if (value == NULL || *value == '\0') {
+    if (value == NULL) {
         return COLUMBA_ERROR_OK;
     }
     const enum columba_error_code code = set(options, value);

@@ -39,7 +39,7 @@ def create_client(contacts: str | None, timeout: float, *, single_address: bool 
     """Each setting that is not None goes to the columba_options_set_ function of its name."""
     settings["contacts"] = contacts
     if settings["keyspace"] is None:
-        settings["keyspace"] = os.environ.get("COLUMBA_KEYSPACE") or None
+        settings["keyspace"] = os.environ.get("COLUMBA_KEYSPACE")
     values = {name: c_string(value) for name, value in settings.items() if value is not None}
     if "identity" in values and "identity_file" in values:
         log.warning("identity and identity_file are both given; only identity is used")

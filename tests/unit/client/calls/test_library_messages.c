@@ -730,7 +730,10 @@ static void a_client_without_contacts_uses_the_cluster_of_its_environment(void *
     assert_true(was_heard("orchard"));
     columba_client_destroy(own);
 
-    setenv("COLUMBA_CONTACT", "127.0.0.1:port", 1);
+    setenv("COLUMBA_KEYSPACE", "", 1);
+    assert_null(columba_client_create(options, &error));
+    assert_non_null(strstr(error.text, "COLUMBA_KEYSPACE"));
+    setenv("COLUMBA_CONTACT", "", 1);
     assert_null(columba_client_create(options, &error));
     assert_non_null(strstr(error.text, "COLUMBA_CONTACT"));
     columba_options_destroy(options);
