@@ -457,7 +457,7 @@ static bool cursor_take(struct columba_future *future, const struct columba_row_
                             : bound_take(future, cursor, true, &request->from);
 }
 
-/* NULL: no bound. False: refused. */
+/* Empty: no bound. False: refused. */
 static bool range_take(struct columba_future *future, const struct columba_row_range *range,
                        struct message_wide_read *request)
 {
@@ -530,6 +530,11 @@ struct columba_future *columba_row_delete_range(struct columba_client *client,
     struct columba_future *future = call_begin(client, call, page_cleared);
     struct columba_row_range range;
     if (!call_is_begun(future) || !call_arguments(future, given, &range, sizeof(range))) {
+        return call_end(future);
+    }
+    /* The empty key precedes all others: it may stand for the start, but never for the end. */
+    if (range.to != NULL && range.to_bytes == 0) {
+        future_refuse(future, ERR_INVALID, "`to` is empty: leave it out to remove up to the end");
         return call_end(future);
     }
     struct message *message =
@@ -611,8 +616,8 @@ static bool condition_take(struct columba_future *future,
         future_refuse(future, ERR_INVALID, "the condition has an invalid presence value");
         return false;
     }
-    if (condition->presence == COLUMBA_ROW_EITHER && condition->has == NULL &&
-        condition->lacks == NULL) {
+    if (condition->presence == COLUMBA_ROW_EITHER && condition->has_count == 0 &&
+        condition->lacks_count == 0 && !condition->allows_empty) {
         future_refuse(future, ERR_INVALID,
                       "the condition is empty: say what must hold, or write without a condition");
         return false;

@@ -85,6 +85,7 @@ struct columba_row_write {
      * ones. 0: now, by the nodes' clock, and above all that this client has put or read. Not more
      * than 10 seconds ahead (CLOCK_AHEAD), nor 30 days back (INVALID). */
     uint64_t stamp;
+    bool allows_empty; /* `columns` with a count of 0 is like NULL */
 };
 
 /* Puts columns into a row; those that it does not name stay. All of them are there for readers at
@@ -153,6 +154,7 @@ struct columba_row_condition {
     /* It has none of these, whatever their values; of a set, not these elements. */
     const struct columba_row_column *lacks;
     size_t lacks_count;
+    bool allows_empty; /* `has` or `lacks` with a count of 0 is like NULL, and nothing need hold */
 };
 
 /* Compare-and-set on a row: as columba_row_put, if the row meets the condition. That it does not is
@@ -216,6 +218,7 @@ struct columba_row_range {
     uint32_t limit; /* 0: COLUMBA_PAGE_MAX_ROWS, which is the most */
     const char *const *columns;
     size_t column_count;
+    bool allows_empty; /* empty bounds and `columns` are like NULL, except the `to` of a removal */
 };
 
 struct columba_row {

@@ -19,6 +19,7 @@
 #define STRUCT(type, pointer)                                                                      \
     .kind = SPAN_STRUCT, .pointer_offset = offsetof(struct columba_##type, pointer),               \
     ITEMS(pointer), .items_max = 1
+#define OR_EMPTY(type) .allows_empty_offset = offsetof(struct columba_##type, allows_empty)
 #define END .kind = SPAN_END
 
 /* clang-format off */
@@ -47,15 +48,18 @@ const struct span_rule row_changes_spans[] = {
     {LIST_OF(row_changes, changes, change_count, row_change, COLUMBA_ROW_BATCH_MAX_ROWS)}, {END}};
 const struct span_rule row_write_spans[] = {
     {VALUE(row_write, partition)}, {VALUE(row_write, row)},
-    {COLUMNS(row_write, columns, column_count)}, {END}};
+    {COLUMNS(row_write, columns, column_count), OR_EMPTY(row_write)}, {END}};
 const struct span_rule row_condition_spans[] = {
-    {COLUMNS(row_condition, has, has_count)}, {COLUMNS(row_condition, lacks, lacks_count)}, {END}};
+    {COLUMNS(row_condition, has, has_count), OR_EMPTY(row_condition)},
+    {COLUMNS(row_condition, lacks, lacks_count), OR_EMPTY(row_condition)}, {END}};
 const struct span_rule row_read_spans[] = {
     {VALUE(row_read, partition)}, {VALUE(row_read, row)},
     {LIST(row_read, columns, column_count)}, {END}};
 const struct span_rule row_range_spans[] = {
-    {VALUE(row_range, partition)}, {POSITION(row_range, from)}, {POSITION(row_range, to)},
-    {POSITION(row_range, cursor)}, {LIST(row_range, columns, column_count)}, {END}};
+    {VALUE(row_range, partition)}, {POSITION(row_range, cursor)},
+    {POSITION(row_range, from), OR_EMPTY(row_range)},
+    {POSITION(row_range, to), OR_EMPTY(row_range)},
+    {LIST(row_range, columns, column_count), OR_EMPTY(row_range)}, {END}};
 
 static const struct span_rule partition_spans[] = {{VALUE(partition, key)}, {END}};
 static const struct span_rule field_spans[] = {{VALUE(field, key)}, {VALUE(field, value)}, {END}};
@@ -76,7 +80,9 @@ static const char *spans_problem(const struct span_rule *spans, const char *owne
         if (span->kind != SPAN_STRUCT) {
             memcpy(&length, owner + span->length_offset, sizeof(length));
         }
-        problem = span_problem(span, pointer, length);
+        const bool allows_empty =
+            span->allows_empty_offset != 0 && owner[span->allows_empty_offset] != 0;
+        problem = allows_empty && length == 0 ? NULL : span_problem(span, pointer, length);
     }
     return problem;
 }

@@ -3,7 +3,8 @@
  *
  * An argument struct begins with `size`, which is 0 or the struct's own size. A span is a pointer
  * with its length or count. A program that forgets the length would send, store or check nothing
- * and be told OK, so a span must have both or neither. The one exception is "" for an empty value.
+ * and be told OK, so a span must have both or neither. The exceptions are "" for an empty value,
+ * and the spans that their struct's `allows_empty` covers.
  *
  * tests/unit/client/calls/entrance_cases finds every span in the public headers, so the test
  * library_entrance fails for one that is missing here.
@@ -29,6 +30,7 @@ struct span_rule {
     const char *without_pointer;
     size_t pointer_offset;
     size_t length_offset;
+    size_t allows_empty_offset; /* 0: no such field covers it */
     /* Of each item, if the pointer is to structs that have spans. */
     const struct span_rule *item_spans;
     size_t item_bytes;

@@ -321,7 +321,7 @@ static void values_and_rows_ask(bool is_shared)
     ASKS_AT_LEVEL(CALL(row_delete_range, GIVEN(row_range, RANGE)), WIDE_CLEAR, wide_clear, PLACE,
                   .from = S("b"), .to = S("xx"), .stamp = columba_future_stamp(future));
     ASKS(CALL(row_put_if, GIVEN(row_write, ROW, given, 3),
-              GIVEN(row_condition, 0, COLUMBA_ROW_PRESENT, given + 1, 1, given, 3)),
+              GIVEN(row_condition, 0, COLUMBA_ROW_PRESENT, given + 1, 1, given, 3, false)),
          WIDE_CHANGE, wide_change, sharing_id(ID_WIDE, whole), S("r\0w"), PUT, .name = whole,
          .presence = WIDE_IS_PRESENT, .has = COLUMNS({CITY, .value = S("L\0ma")}),
          .lacks = COLUMNS({CITY}, {TOP}, {TAGS}));

@@ -374,7 +374,7 @@ static void a_bound_without_its_length_removes_nothing(void **state)
     struct columba_row_range range = all;
     range.from = "b";
     ends(columba_row_delete_range(client, &range, NULL), COLUMBA_ERROR_INVALID, "`from`");
-    range.from = NULL;
+    range.allows_empty = true;
     assert_int_equal(finish(columba_row_delete_range(client, &range, NULL)), COLUMBA_ERROR_OK);
     range.to = "c";
     ends(columba_row_delete_range(client, &range, NULL), COLUMBA_ERROR_INVALID, "`to`");
@@ -386,7 +386,7 @@ static void a_bound_without_its_length_removes_nothing(void **state)
     range.from = NULL;
     range.to = "c";
     assert_int_equal(scan(&range), COLUMBA_ERROR_INVALID);
-    range.to = NULL;
+    range.allows_empty = true;
     assert_int_equal(scan(&range), COLUMBA_ERROR_OK);
     end();
 }
@@ -407,7 +407,10 @@ static void columns_without_their_count_are_not_taken_for_none(void **state)
          "`columns`");
     ends(columba_row_put_if(client, &put, &has, NULL), COLUMBA_ERROR_INVALID, "`has`");
     ends(columba_row_put_if(client, &put, &lacks, NULL), COLUMBA_ERROR_INVALID, "`lacks`");
-    removal.columns = has.has = lacks.lacks = NULL;
+    removal.allows_empty = has.allows_empty = true;
+    assert_int_equal(finish(columba_row_delete_if(client, &removal, &has, NULL)), COLUMBA_ERROR_OK);
+    has = (struct columba_row_condition){.size = 0};
+    lacks.allows_empty = true;
     ends(columba_row_delete_if(client, &removal, &has, NULL), COLUMBA_ERROR_INVALID,
          "condition is empty");
     assert_int_equal(finish(columba_row_delete_if(client, &removal, &lacks, NULL)),
