@@ -34,5 +34,7 @@
 #define CREATION_ID_SINCE 24u
 /* No node writes to the hidden ledger any more (node/shell/backup/erasure_ledger.h). */
 #define VISIBLE_LEDGER_SINCE 24u
+/* Every coordinator recognises a repeated conditional write by its id. */
+#define CHANGE_ID_SINCE 24u
 
 #endif

@@ -87,13 +87,37 @@ static size_t sample_find(const struct gossip_clocks *clocks, const struct id *h
     return at;
 }
 
+bool gossip_clocks_are_confirmed(const struct gossip_clocks *clocks)
+{
+    return clocks->was_confirmed && !clocks->is_wrong &&
+           distance(clocks->base_ms - clocks->confirmed_base_ms) <= RIGHT_AGAIN_MS;
+}
+
+/* A slow answer shows only an interval. Its point nearest to our clock raises no false alarm. */
+static int64_t base_estimate(const struct gossip_clocks *clocks, uint64_t asked_ms, uint64_t now_ms,
+                             uint64_t unix_ms)
+{
+    const uint64_t round_ms = now_ms - asked_ms;
+    if (round_ms <= GOSSIP_CLOCK_ROUND_MAX_MS) {
+        return (int64_t)(unix_ms - (asked_ms + round_ms / 2));
+    }
+    const int64_t least_ms = (int64_t)(unix_ms - now_ms);
+    const int64_t most_ms = (int64_t)(unix_ms - asked_ms);
+    if (clocks->base_ms < least_ms) {
+        return least_ms;
+    }
+    return clocks->base_ms > most_ms ? most_ms : clocks->base_ms;
+}
+
 bool gossip_clocks_hear(struct gossip_clocks *clocks, const struct id *host, uint64_t asked_ms,
                         uint64_t now_ms, uint64_t told)
 {
     const uint64_t unix_ms = told & ~GOSSIP_CLOCK_CONFIRMED;
     COLUMBA_ASSERT(asked_ms <= now_ms);
-    uint64_t round_ms = now_ms - asked_ms;
-    if (round_ms > GOSSIP_CLOCK_ROUND_MAX_MS || unix_ms == 0 || unix_ms > INT64_MAX / 2) {
+    const bool is_waiting = clocks->quorum > 1 && !gossip_clocks_are_confirmed(clocks);
+    const uint64_t most_ms =
+        is_waiting ? GOSSIP_CLOCK_SLOW_ROUND_MAX_MS : GOSSIP_CLOCK_ROUND_MAX_MS;
+    if (now_ms - asked_ms > most_ms || unix_ms == 0 || unix_ms > INT64_MAX / 2) {
         return false;
     }
     size_t at = sample_find(clocks, host);
@@ -104,18 +128,12 @@ bool gossip_clocks_hear(struct gossip_clocks *clocks, const struct id *host, uin
     }
     clocks->samples[clocks->count++] = (struct gossip_clock_sample){
         .host = *host,
-        .base_ms = (int64_t)(unix_ms - (asked_ms + round_ms / 2)),
+        .base_ms = base_estimate(clocks, asked_ms, now_ms, unix_ms),
         .at_ms = now_ms,
         .is_confirmed = (told & GOSSIP_CLOCK_CONFIRMED) != 0,
     };
     changed(clocks);
     return true;
-}
-
-static bool is_confirmed(const struct gossip_clocks *clocks)
-{
-    return clocks->was_confirmed && !clocks->is_wrong &&
-           distance(clocks->base_ms - clocks->confirmed_base_ms) <= RIGHT_AGAIN_MS;
 }
 
 uint64_t gossip_clocks_told(const struct gossip_clocks *clocks, uint64_t now_ms)
@@ -124,14 +142,56 @@ uint64_t gossip_clocks_told(const struct gossip_clocks *clocks, uint64_t now_ms)
     if (!clocks->has_wall || unix_ms <= 0) {
         return 0;
     }
-    return (uint64_t)unix_ms | (is_confirmed(clocks) ? GOSSIP_CLOCK_CONFIRMED : 0);
+    return (uint64_t)unix_ms | (gossip_clocks_are_confirmed(clocks) ? GOSSIP_CLOCK_CONFIRMED : 0);
 }
 
 /* Only for as long as the other is confirmed: else both could stand aside, each for the other. */
 static bool must_give_way(const struct gossip_clocks *clocks)
 {
-    return clocks->count == 1 && clocks->samples[0].is_confirmed && !is_confirmed(clocks) &&
+    return clocks->count == 1 && clocks->samples[0].is_confirmed &&
+           !gossip_clocks_are_confirmed(clocks) &&
            distance(clocks->offset_ms) > (clocks->gives_way ? RIGHT_AGAIN_MS : CLOCK_WRONG_MS);
+}
+
+/* How many clocks are within the limit of ours, which is one of them. */
+static size_t agreeing_count(const struct gossip_clocks *clocks)
+{
+    size_t count = 1;
+    for (size_t i = 0; i < clocks->count; i++) {
+        count += distance(clocks->base_ms - clocks->samples[i].base_ms) <= CLOCK_WRONG_MS;
+    }
+    return count;
+}
+
+static bool is_outnumbered(const struct gossip_clocks *clocks)
+{
+    return 2 * agreeing_count(clocks) <= clocks->count + 1;
+}
+
+/* It must be close, because the errors add up along a chain of such confirmations. */
+static bool is_near_confirmed(const struct gossip_clocks *clocks, int64_t base_ms)
+{
+    for (size_t i = 0; i < clocks->count; i++) {
+        const struct gossip_clock_sample *sample = &clocks->samples[i];
+        if (sample->is_confirmed && distance(base_ms - sample->base_ms) <= RIGHT_AGAIN_MS) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool has_majority(const struct gossip_clocks *clocks)
+{
+    const size_t most = GOSSIP_CLOCKS_MAX / 2 + 1;
+    const size_t needed = clocks->quorum < most ? clocks->quorum : most;
+    return !clocks->is_wrong && !is_outnumbered(clocks) &&
+           (agreeing_count(clocks) >= needed || is_near_confirmed(clocks, clocks->base_ms));
+}
+
+static void confirm(struct gossip_clocks *clocks)
+{
+    clocks->was_confirmed = true;
+    clocks->confirmed_base_ms = clocks->base_ms;
 }
 
 void gossip_clocks_judge(struct gossip_clocks *clocks, uint64_t now_ms)
@@ -139,6 +199,9 @@ void gossip_clocks_judge(struct gossip_clocks *clocks, uint64_t now_ms)
     while (clocks->count > 0 && now_ms > clocks->samples[0].at_ms + GOSSIP_CLOCK_AGE_MAX_MS) {
         sample_remove(clocks, 0);
         changed(clocks);
+    }
+    if (clocks->quorum == 1 && clocks->has_wall) {
+        confirm(clocks);
     }
     if (clocks->is_judged || !clocks->has_wall || clocks->count == 0) {
         return;
@@ -154,10 +217,30 @@ void gossip_clocks_judge(struct gossip_clocks *clocks, uint64_t now_ms)
     }
     clocks->gives_way = !clocks->is_wrong && must_give_way(clocks);
     clocks->is_wrong = clocks->is_wrong || clocks->gives_way;
-    if (most_agree) {
-        clocks->was_confirmed = true;
-        clocks->confirmed_base_ms = clocks->base_ms;
+    /* A confirmed clock may drift along with the others, but not away from them. */
+    if (gossip_clocks_are_confirmed(clocks) ? most_agree : has_majority(clocks)) {
+        confirm(clocks);
     }
+}
+
+bool gossip_clocks_are_disputed(const struct gossip_clocks *clocks)
+{
+    return clocks->has_wall && !clocks->is_wrong && !gossip_clocks_are_confirmed(clocks) &&
+           is_outnumbered(clocks);
+}
+
+bool gossip_clocks_know_time(const struct gossip_clocks *clocks)
+{
+    return gossip_clocks_are_confirmed(clocks) ||
+           (clocks->is_wrong && is_near_confirmed(clocks, clocks->base_ms - clocks->offset_ms));
+}
+
+int64_t gossip_clocks_confirmed_base_ms(const struct gossip_clocks *clocks)
+{
+    if (gossip_clocks_know_time(clocks)) {
+        return clocks->base_ms - (clocks->is_wrong ? clocks->offset_ms : 0);
+    }
+    return clocks->was_confirmed ? clocks->confirmed_base_ms : 0;
 }
 
 int64_t gossip_clocks_offset_ms(const struct gossip_clocks *clocks)

@@ -11,9 +11,10 @@
  * compared, ours among them, lie beyond the limit on one side. Once wrong, a clock is right again
  * when more than half say so, and well within the limit: neither a tie nor silence clears it.
  *
- * One against one there is no majority, but there may have been: a clock is confirmed when more
- * than half agreed with it and it was not set since. One that is not gives way to one that is.
- * Between equals there is only a distance to warn of.
+ * A clock becomes confirmed when more than half of those compared agree with it, and these are a
+ * quorum or include a confirmed clock. It stays confirmed until it is set or outvoted. One against
+ * one there is no majority: a clock that is not confirmed gives way to one that is, and two that
+ * are not wait for a third.
  *
  * Pure, and knows nothing of members: a value with functions.
  */
@@ -30,6 +31,8 @@
 #define GOSSIP_CLOCKS_MAX 16u
 /* A longer round trip tells too little: half of it would come near CLOCK_WARN_MS. */
 #define GOSSIP_CLOCK_ROUND_MAX_MS 500u
+/* A clock that waits to be confirmed also uses this much, or a slow link would keep it waiting. */
+#define GOSSIP_CLOCK_SLOW_ROUND_MAX_MS 2500u
 /* Monotonic clocks run apart by some 50 ms in this time. */
 #define GOSSIP_CLOCK_AGE_MAX_MS 600000u
 /* In the time that an answer tells, above the 48 bits that times have: that clock is confirmed. */
@@ -43,6 +46,7 @@ struct gossip_clock_sample {
 };
 
 struct gossip_clocks {
+    uint32_t quorum; /* as gossip_config's clock_quorum */
     bool has_wall;
     bool is_wrong;
     int64_t base_ms; /* our wall clock less our monotonic one */
@@ -65,6 +69,14 @@ bool gossip_clocks_hear(struct gossip_clocks *clocks, const struct id *host, uin
                         uint64_t now_ms, uint64_t told);
 /* Forgets what is too old, and decides anew whether our clock is wrong. */
 void gossip_clocks_judge(struct gossip_clocks *clocks, uint64_t now_ms);
+
+bool gossip_clocks_are_confirmed(const struct gossip_clocks *clocks);
+/* Our clock is neither confirmed nor outvoted, and no more than half agree with it. */
+bool gossip_clocks_are_disputed(const struct gossip_clocks *clocks);
+/* Our clock is confirmed; or it is wrong, and the others' median is close to a confirmed one. */
+bool gossip_clocks_know_time(const struct gossip_clocks *clocks);
+/* That time less our monotonic clock; else ours as it was last confirmed; else 0. */
+int64_t gossip_clocks_confirmed_base_ms(const struct gossip_clocks *clocks);
 
 /* Our wall clock less the others' median: positive when ours is ahead. Where two are in the middle,
  * the one nearer to ours; 0 where there is nothing to compare. */

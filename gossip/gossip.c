@@ -92,6 +92,9 @@ enum columba_error gossip_create(struct memory *memory, const struct gossip_conf
     random_init(&gossip->random, config->random_seed);
     random_init(&gossip->sync_random, ~config->random_seed);
     gossip->now_ms = now_ms;
+    gossip->clocks.quorum = config->clock_quorum;
+    gossip->clocks.was_confirmed = config->was_clock_confirmed;
+    gossip->clocks.confirmed_base_ms = config->confirmed_base_ms;
     gossip->suspects_at_ms = GOSSIP_NEVER;
     for (size_t i = 0; i < GOSSIP_NEWS_LISTS; i++) {
         gossip_list_init(&gossip->news[i]);
@@ -157,6 +160,32 @@ void gossip_wall(struct gossip *gossip, uint64_t now_ms, uint64_t unix_ms)
     gossip_clocks_judge(&gossip->clocks, gossip->now_ms);
 }
 
+/* The regular probes would take an interval for each clock that is needed. Every node begins behind
+ * its own place, so that nodes which start together do not all ask the same ones. */
+static void clocks_ask(struct gossip *gossip)
+{
+    const struct gossip_members *members = &gossip->members;
+    if (gossip->clocks.quorum <= 1 || gossip->has_left ||
+        gossip_clocks_are_confirmed(&gossip->clocks)) {
+        return;
+    }
+    const uint16_t place = gossip_members_place(members, &gossip->config.host);
+    /* Half of the probes stay free to detect failures. */
+    unsigned left = GOSSIP_PROBES_MAX / 2;
+    for (uint16_t i = 0; i < members->count && left > 0; i++) {
+        const uint16_t slot = members->order[(place + i) % members->count];
+        const struct gossip_row *row = &members->rows[slot];
+        int64_t offset_ms;
+        if (slot != gossip->self && row->status == GOSSIP_ALIVE) {
+            left--;
+            if (gossip->clocks.count < GOSSIP_CLOCKS_MAX && gossip->clocks.has_wall &&
+                !gossip_clocks_find(&gossip->clocks, &row->host, &offset_ms)) {
+                gossip_probe_now(gossip, slot);
+            }
+        }
+    }
+}
+
 void gossip_receive(struct gossip *gossip, uint64_t now_ms, const struct gossip_address *from,
                     struct slice packet_bytes)
 {
@@ -181,6 +210,10 @@ void gossip_receive(struct gossip *gossip, uint64_t now_ms, const struct gossip_
     gossip_sync_receive(gossip, sender, from, &packet);
     gossip_sync_request(gossip, sender, from, &packet);
     gossip_clocks_judge(&gossip->clocks, gossip->now_ms);
+    /* A member that never tells a usable time must not be pinged at the pace of its answers. */
+    if (packet.kind != GOSSIP_ACK) {
+        clocks_ask(gossip);
+    }
 }
 
 /*

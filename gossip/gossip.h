@@ -84,6 +84,13 @@ struct gossip_config {
     /* The hosts that may be members, ascending; copied. None: whoever says so is one. */
     const struct id *hosts;
     size_t hosts_count;
+    /* So many agreeing clocks, this node's among them, confirm its clock (clocks.h). Until then it
+     * pings members at once to compare. 0: any two, and it does not hurry. */
+    uint32_t clock_quorum;
+    /* From a predecessor in this process: its wall clock less the monotonic one, if that was
+     * confirmed. */
+    bool was_clock_confirmed;
+    int64_t confirmed_base_ms;
 
     /* The rest is set by gossip_config_defaults. */
     uint32_t probe_interval_ms;
@@ -157,8 +164,12 @@ struct gossip_member {
 struct gossip_clock {
     bool is_wrong; /* the majority's clocks are more than CLOCK_WRONG_MS away */
     bool agrees;   /* others show the same time; with one that does not nobody knows who is wrong */
-    int64_t offset_ms; /* this node's wall clock less the median of the others' */
-    uint32_t compared; /* so many others */
+    bool is_confirmed; /* by a majority, since this node started and since the clock was set */
+    bool is_disputed;  /* it is not confirmed, and a tie keeps it so */
+    bool knows_time;   /* it is confirmed, or is wrong by `offset_ms` from a confirmed time */
+    int64_t confirmed_base_ms; /* the last confirmed time less the monotonic clock; 0: none */
+    int64_t offset_ms;         /* this node's wall clock less the median of the others' */
+    uint32_t compared;         /* so many others */
 };
 
 /* This node's wall clock, compared with the others'. */

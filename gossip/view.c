@@ -48,6 +48,10 @@ struct gossip_clock gossip_clock(const struct gossip *gossip)
     return (struct gossip_clock){
         .is_wrong = gossip->clocks.is_wrong,
         .agrees = gossip_clocks_agree(&gossip->clocks),
+        .is_confirmed = gossip_clocks_are_confirmed(&gossip->clocks),
+        .is_disputed = gossip_clocks_are_disputed(&gossip->clocks),
+        .knows_time = gossip_clocks_know_time(&gossip->clocks),
+        .confirmed_base_ms = gossip_clocks_confirmed_base_ms(&gossip->clocks),
         .offset_ms = gossip_clocks_offset_ms(&gossip->clocks),
         .compared = (uint32_t)gossip->clocks.count,
     };

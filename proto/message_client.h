@@ -111,13 +111,16 @@ struct message_wide_write {
     struct slice name; /* of the partition (tables/table_name.h); may be empty */
     struct slice rows; /* a batch (tables/wide_batch.h), in place of key, columns and removal */
     bool only_names;   /* it stores the partition's name, and no row */
+    /* TOO_LATE if some of it loses to a stored timestamp. It is merged all the same. */
+    bool reports_loss;
 };
 #define WIDE_WRITE_FIELDS(F)                                                                       \
     F(NAMED, partition)                                                                            \
     F(BYTES, key)                                                                                  \
     F(BYTES, columns)                                                                              \
     F(U32, removal)                                                                                \
-    F(U64, stamp) F(U32, consistency) F(BYTES, name) F(BYTES, rows) F(BOOL, only_names)
+    F(U64, stamp)                                                                                  \
+    F(U32, consistency) F(BYTES, name) F(BYTES, rows) F(BOOL, only_names) F(BOOL, reports_loss)
 
 struct message_wide_read {
     struct id partition;
@@ -145,12 +148,15 @@ struct message_wide_clear {
     uint64_t stamp; /* of the removals; the same for each page */
     uint32_t consistency;
     struct slice name; /* as of a REGISTER_CHANGE */
+    bool reports_loss; /* as of a WIDE_WRITE, but then nothing of the page is removed */
 };
 #define WIDE_CLEAR_FIELDS(F)                                                                       \
-    F(NAMED, partition) F(BYTES, from) F(BYTES, to) F(U64, stamp) F(U32, consistency) F(BYTES, name)
+    F(NAMED, partition)                                                                            \
+    F(BYTES, from)                                                                                 \
+    F(BYTES, to) F(U64, stamp) F(U32, consistency) F(BYTES, name) F(BOOL, reports_loss)
 
-/* A WIDE_WRITE if the row meets a condition, stamped above all that it has. Not to be repeated
- * where it may have been done. */
+/* A WIDE_WRITE if the row meets a condition, stamped above all that it has. Without an
+ * `operation`, it must not be repeated where it may have been done. */
 struct message_wide_change {
     struct id partition;
     struct slice key;
@@ -161,12 +167,16 @@ struct message_wide_change {
     struct slice lacks; /* and that it has with none; of a set, elements */
     uint64_t called;    /* request.h */
     struct slice name;  /* as of a WIDE_WRITE */
+    uint64_t operation; /* random, and the same in every attempt; 0: none */
+    bool is_repeat;     /* an earlier attempt may have been applied */
 };
 #define WIDE_CHANGE_FIELDS(F)                                                                      \
     F(NAMED, partition)                                                                            \
     F(BYTES, key)                                                                                  \
     F(BYTES, columns)                                                                              \
-    F(U32, removal) F(U32, presence) F(BYTES, has) F(BYTES, lacks) F(U64, called) F(BYTES, name)
+    F(U32, removal)                                                                                \
+    F(U32, presence)                                                                               \
+    F(BYTES, has) F(BYTES, lacks) F(U64, called) F(BYTES, name) F(U64, operation) F(BOOL, is_repeat)
 
 struct message_wide_row {
     struct slice key;

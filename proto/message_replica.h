@@ -82,7 +82,8 @@ struct message_write {
     /* Hosts to which it is handed on (core/replica/relay.h). */
     const struct id *relay;
     uint32_t relay_count;
-    uint32_t reserve; /* enum disk_reserve; RESERVE_NONE: every full disk rejects it */
+    uint32_t reserve;  /* enum disk_reserve; RESERVE_NONE: every full disk rejects it */
+    bool reports_loss; /* of WIDE rows: WRITTEN is to have `newer_stamp` */
 };
 #define WRITE_FIELDS(F)                                                                            \
     F(U64, topology_version)                                                                       \
@@ -102,7 +103,7 @@ struct message_write {
     F(IDS, relay, relay_count, REPLICAS_MAX, struct id)                                            \
     F(U32, reserve)                                                                                \
     F(BOOL, is_import)                                                                             \
-    F(BOOL, is_hint)
+    F(BOOL, is_hint) F(BOOL, reports_loss)
 
 /* Greater than every version: who needs to know loads the members anew. */
 #define MEMBERSHIP_VERSION_UNREAD UINT64_MAX
@@ -113,10 +114,12 @@ struct message_written {
     /* Of a conversation, as this replica knows it; 0: it has none; MEMBERSHIP_VERSION_UNREAD: it
      * could not look. */
     uint64_t membership_version;
-    bool was_stored; /* it had the message already, perhaps with an earlier timestamp */
+    bool was_stored;      /* it had the message already, perhaps with an earlier timestamp */
+    uint64_t newer_stamp; /* the highest stored timestamp that the write lost to; 0: none */
 };
 #define WRITTEN_FIELDS(F)                                                                          \
-    F(ERROR, error) F(BYTES, text) F(U64, membership_version) F(BOOL, was_stored)
+    F(ERROR, error)                                                                                \
+    F(BYTES, text) F(U64, membership_version) F(BOOL, was_stored) F(U64, newer_stamp)
 
 /* One to whom a write was handed on has answered. */
 struct message_relayed {
@@ -124,8 +127,10 @@ struct message_relayed {
     struct id host;
     enum columba_error error;
     uint64_t membership_version;
+    uint64_t newer_stamp;
 };
-#define RELAYED_FIELDS(F) F(U64, operation) F(ID, host) F(ERROR, error) F(U64, membership_version)
+#define RELAYED_FIELDS(F)                                                                          \
+    F(U64, operation) F(ID, host) F(ERROR, error) F(U64, membership_version) F(U64, newer_stamp)
 
 /* Flags of a replica read. */
 enum {

@@ -87,12 +87,16 @@ struct message_factor {
 };
 #define FACTOR_FIELDS(F) F(BYTES, datacenter) F(U32, factor)
 
+/* A bit of WELCOME's `features`: no majority has confirmed `unix_ms`, so nothing may be stamped
+ * with it. The node sends another WELCOME when that changes. */
+#define WELCOME_LACKS_TIME 1U
+
 struct message_welcome {
     uint32_t protocol;
     struct id host_id;
     struct slice cluster_name;
     struct slice software;
-    uint64_t features;
+    uint64_t features; /* bits: WELCOME_LACKS_TIME */
     uint64_t unix_ms;
     uint64_t topology_version;
     const struct message_node *nodes;
@@ -144,13 +148,16 @@ struct message_status {
     uint32_t differing; /* of an import: messages that differ from what is stored, and were kept */
     bool outcome_unknown; /* with TIMEOUT and the like: some replicas may have applied it */
     uint64_t moved_to_ms; /* with TOO_LATE: the time of the id to use instead */
+    /* With TOO_LATE for `reports_loss`: the write was merged, and lost to timestamps up to this. */
+    uint64_t newer_stamp;
 };
 #define STATUS_FIELDS(F)                                                                           \
     F(ERROR, error)                                                                                \
     F(BYTES, text)                                                                                 \
     F(U32, needed)                                                                                 \
     F(U32, received)                                                                               \
-    F(BOOL, outcome_unknown) F(U32, differing) F(U32, retry_after_ms) F(U64, moved_to_ms)
+    F(BOOL, outcome_unknown)                                                                       \
+    F(U32, differing) F(U32, retry_after_ms) F(U64, moved_to_ms) F(U64, newer_stamp)
 
 struct message_ping {
     uint64_t token; /* comes back in the answer, which is a PING too */

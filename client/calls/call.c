@@ -479,10 +479,15 @@ static void time_told(struct part *part, const struct message *answer)
 {
     struct columba_future *future = part->future;
     (void)answer;
-    if (call_part_ok(part)) {
-        future->step = future->timed_step;
-        future->timed(future);
+    if (!call_part_ok(part)) {
+        return;
     }
+    if (!client_time_is_known(future->client->core)) {
+        future_refuse(future, ERR_UNAVAILABLE, CLIENT_NO_TIME_TEXT);
+        return;
+    }
+    future->step = future->timed_step;
+    future->timed(future);
 }
 
 void call_when_timed(struct columba_future *future, void (*timed)(struct columba_future *future))

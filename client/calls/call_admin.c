@@ -61,7 +61,8 @@ static void node_call_submit(struct columba_future *future)
 static void node_call_connected(struct part *part, const struct message *answer)
 {
     (void)answer;
-    if (call_part_ok(part)) {
+    /* It needs the list of nodes, but not their time. */
+    if (client_is_ready(part->future->client->core) || call_part_ok(part)) {
         node_call_submit(part->future);
     }
 }

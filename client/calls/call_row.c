@@ -86,13 +86,14 @@ static void row_submit(struct columba_future *future)
     part->request = (struct client_request){
         .node = CLIENT_NODE_ANY, .no_attempt_timeout = message->type == MESSAGE_WIDE_CHANGE};
     part->request.message = *message;
+    part->request.may_restamp =
+        (message->type == MESSAGE_WIDE_WRITE || message->type == MESSAGE_WIDE_CLEAR) &&
+        future->may_restamp;
     call_route(part, PARTITION_WIDE, partition_of_request(message));
     call_submit(future, part);
 }
 
 /* ---- writing ---- */
-
-#define RESTAMPS_MAX 4U
 
 /* False: refused. */
 static bool column_check(struct columba_future *future, const struct columba_row_column *column,
@@ -211,28 +212,28 @@ uint64_t row_stamp_make(const struct columba_future *future)
 void row_write_timed(struct columba_future *future)
 {
     struct message_wide_write *write = &((struct message *)future->state)->wide_write;
-    future->restamps = write->stamp == 0 && future->made_at_ms == 0 ? RESTAMPS_MAX : 0;
+    write->reports_loss = !write->only_names;
+    future->may_restamp = write->reports_loss && write->stamp == 0 && future->made_at_ms == 0;
     write->stamp = write->stamp != 0 ? write->stamp : row_stamp_make(future);
     future->stamp = write->stamp;
     row_submit(future);
 }
 
-/* Other clients' writes have moved the row's purge fence past it. With a new timestamp, a write
- * must neither be applied twice nor overtake a later one of this client. */
+/* A caller who repeats the call by itself is told a time that leads by twice the call's age.
+ * Otherwise a distant one could never get past the writers of a busy row. */
 void row_write_done(struct part *part, const struct message *answer)
 {
     struct columba_future *future = part->future;
-    const struct client_error *error = &part->request.error;
-    if (error->code != ERR_TOO_LATE || error->outcome_unknown || future->restamps == 0 ||
-        !client_write_stamp_is_last(future->client->core, future->stamp)) {
-        call_done_plain(part, answer);
-        return;
+    struct client_error *error = &part->request.error;
+    const uint64_t now_ms = client_unix_ms(future->client->core);
+    future->stamp = part->request.message.wide_write.stamp;
+    if (error->code == ERR_TOO_LATE && future->made_at_ms != 0 && future->made_at_ms < now_ms) {
+        const uint64_t lead_ms = 2 * (now_ms - future->made_at_ms);
+        const uint64_t least_ms =
+            now_ms + (lead_ms < CLOCK_CLIENT_DRAG_MAX_MS ? lead_ms : CLOCK_CLIENT_DRAG_MAX_MS);
+        error->moved_to_ms = error->moved_to_ms > least_ms ? error->moved_to_ms : least_ms;
     }
-    future->restamps--;
-    client_write_stamp_raise(future->client->core, error->moved_to_ms);
-    future->stamp = row_stamp_make(future);
-    ((struct message *)future->state)->wide_write.stamp = future->stamp;
-    row_submit(future);
+    call_done_plain(part, answer);
 }
 
 bool row_key_check(struct columba_future *future, struct slice key)
@@ -500,26 +501,37 @@ static struct message *read_begin(struct columba_future *future, const char *tab
 /* ---- removing a range ---------------------------------------------------------------------------
  */
 
+/* A new timestamp must not cover a write that this client has sent since the call began. */
+static void page_submit(struct columba_future *future)
+{
+    struct message_wide_clear *clear = &((struct message *)future->state)->wide_clear;
+    future->may_restamp =
+        future->made_at_ms == 0 && client_write_stamp_is_last(future->client->core, clear->stamp);
+    clear->reports_loss = future->may_restamp;
+    row_submit(future);
+}
+
 static void clear_timed(struct columba_future *future)
 {
     struct message_wide_clear *clear = &((struct message *)future->state)->wide_clear;
     clear->stamp = row_stamp_make(future);
     future->stamp = clear->stamp;
-    row_submit(future);
+    page_submit(future);
 }
 
-/* A page after the other, all with one stamp. */
+/* A page after the other. The timestamp changes only where a page would have lost. */
 static void page_cleared(struct part *part, const struct message *answer)
 {
     struct columba_future *future = part->future;
     struct message_wide_clear *clear = &((struct message *)future->state)->wide_clear;
+    future->stamp = clear->stamp = part->request.message.wide_clear.stamp;
     if (!call_part_ok(part)) {
         return;
     }
     if (!answer->wide_page.more) {
         future_done(future);
     } else if (bound_take(future, answer->wide_page.next, true, &clear->from)) {
-        row_submit(future);
+        page_submit(future);
     }
 }
 

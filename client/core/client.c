@@ -128,14 +128,6 @@ uint64_t client_write_stamp(struct client *client)
     return nodes_clock_write_stamp(&client->clock, client->now_ms);
 }
 
-void client_write_stamp_raise(struct client *client, uint64_t unix_ms)
-{
-    const uint64_t stamp = hlc_of_unix_ms(unix_ms);
-    if (stamp > client->clock.writes.last) {
-        client->clock.writes.last = stamp;
-    }
-}
-
 bool client_write_stamp_is_last(const struct client *client, uint64_t stamp)
 {
     return client->clock.writes.last == stamp;

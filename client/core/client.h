@@ -96,8 +96,12 @@ struct client_error {
     bool outcome_unknown; /* it failed, but may have been applied */
     uint32_t retry_after_ms;
     uint64_t moved_to_ms; /* only with TOO_LATE */
+    uint64_t newer_stamp; /* likewise, as in STATUS */
     char text[CLIENT_TEXT_BYTES];
 };
+
+#define CLIENT_NO_TIME_TEXT                                                                        \
+    "no reachable node has a confirmed clock: start more nodes, or correct their clocks"
 
 #define CLIENT_NODE_ANY UINT32_MAX
 
@@ -123,7 +127,7 @@ struct client_request {
     bool not_idempotent;
     bool no_attempt_timeout;  /* a command that may take its time: only the deadline counts */
     bool wait_for_connection; /* nothing is sent: completes when any node has been reached, and
-                                 client_time_is_known */
+                                 client_time_is_known unless this is an administrator */
     /* Answered when there is something to tell, by a node that remembers who waits: it goes to the
      * first replica however many do so there, and says nothing of how busy that is. */
     bool waits;
@@ -134,14 +138,19 @@ struct client_request {
      * its call. If that is too early, the request fails with TOO_LATE. 0: the client sees to it. */
     uint64_t made_at_ms;
     bool was_moved; /* a send under its new id, which keeps its turn */
+    /* A WIDE_WRITE or WIDE_CLEAR with client_write_stamp's timestamp: after TOO_LATE the client
+     * gives `message` a higher one (lane.c). */
+    bool may_restamp;
 
     /* The client's own. */
     struct list link;
     struct list lane_link;
     uint64_t lane; /* 0: it has none */
     uint64_t submitted_ms;
-    uint32_t held_place; /* among those that wait in its lane, from 1; 0: it does not wait */
-    uint64_t asked_ms;   /* when the attempt began */
+    struct slice first_row; /* the keys between which it writes, if it may_restamp; */
+    struct slice last_row;  /* empty: no bound */
+    uint32_t held_place;    /* among those that wait in its lane, from 1; 0: it does not wait */
+    uint64_t asked_ms;      /* when the attempt began */
     uint64_t deadline_ms;
     struct heap_node due;
     uint32_t slot;
@@ -244,8 +253,6 @@ uint64_t client_next_deadline_ms(const struct client *client);
 uint64_t client_clock(struct client *client);
 /* The write timestamp of a row: above those of this client's earlier writes. */
 uint64_t client_write_stamp(struct client *client);
-/* The next ones are above this time, unless it is far ahead. */
-void client_write_stamp_raise(struct client *client, uint64_t unix_ms);
 /* Whether no later one was made. */
 bool client_write_stamp_is_last(const struct client *client, uint64_t stamp);
 /* The nodes' time; before a node was heard the device's, which may be wrong by years. */

@@ -267,6 +267,17 @@ static void time_heard(struct client *client, struct client_node *node, uint64_t
     }
 }
 
+static void welcome_time_heard(struct client *client, struct client_node *node,
+                               const struct message_welcome *welcome)
+{
+    if ((welcome->features & WELCOME_LACKS_TIME) == 0) {
+        time_heard(client, node, 0, welcome->unix_ms);
+    } else if (!client->clock.follows_nodes && !client->config.is_administrator) {
+        client->time_due_ms = client->now_ms + TIME_WAIT_MS;
+        (void)routing_want_more(client);
+    }
+}
+
 static void unused_check_plan(struct client *client)
 {
     if (client->unused_check_ms == UINT64_MAX) {
@@ -332,7 +343,8 @@ static void connection_welcome(struct client *client, struct connection *connect
     connection_move(connection, CONNECTION_READY);
     node_choose_entry(client, connection->node);
     connection->node->vote = (struct clock_vote){.is_cast = false};
-    time_heard(client, connection->node, 0, welcome->unix_ms);
+    welcome_time_heard(client, connection->node, welcome);
+    client->nodes_know_change_ids = FORMAT_OF_PROTOCOL(welcome->protocol) >= CHANGE_ID_SINCE;
     connection->failures = 0;
     connection->node->last_error = COLUMBA_OK;
     link_due(client, connection, UINT64_MAX);
@@ -374,6 +386,9 @@ static void answer_received(struct client *client, struct connection *connection
     struct text problem = text_into(reason, sizeof(reason));
     if (message->type == MESSAGE_WELCOME && request_id == 0) {
         if (!connection->is_overflow) {
+            if (!connection->node->vote.is_cast) {
+                welcome_time_heard(client, connection->node, &message->welcome);
+            }
             nodes_moved(client, &message->welcome);
         }
     } else if (!request_answered(client, connection, request_id, message, &problem)) {

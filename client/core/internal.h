@@ -74,6 +74,9 @@
 #define UNAVAILABLE_ATTEMPTS_MAX 2u
 /* A node that finds an id too far ahead may itself be behind; so may another one, by bad luck. */
 #define CLOCK_AHEAD_ATTEMPTS_MAX 3u
+/* After a WELCOME without a confirmed time: enough for that node to hear its peers, or for the
+ * client to reach another one. */
+#define TIME_WAIT_MS 2000u
 /* Failed attempts in a row after which a node counts as not reachable. */
 #define UNREACHABLE_FAILURES 3u
 /* A silent connection is asked for a sign of life this often, and given up after that long. */
@@ -230,6 +233,8 @@ struct client {
 
     uint64_t now_ms;
     struct nodes_clock clock;
+    uint64_t time_due_ms;       /* calls wait until then for a confirmed time */
+    bool nodes_know_change_ids; /* CHANGE_ID_SINCE */
     struct latency latency;
     struct id last_message;
     struct leads leads; /* message ids by conversation, and the times of calls by lane */

@@ -18,11 +18,12 @@ static bool has_effects(const struct client_request *request)
            request->message.type == MESSAGE_TYPING;
 }
 
-/* A change on a condition that was done would be judged anew, by the row that it made. */
+/* Without an id, a conditional write that was done would be judged by the row that it made. */
 static bool may_be_repeated(const struct client_request *request)
 {
     return !request->not_idempotent &&
-           !(request->message.type == MESSAGE_WIDE_CHANGE && request->may_be_applied);
+           !(request->message.type == MESSAGE_WIDE_CHANGE && request->may_be_applied &&
+             request->message.wide_change.operation == 0);
 }
 
 /* --- slots ----------------------------------------------------------------------------------- */
@@ -206,9 +207,21 @@ static void poll_count(struct client *client, struct client_request *request,
     connection_watch(client, connection);
 }
 
+static void change_identify(struct client *client, struct client_request *request)
+{
+    struct message_wide_change *change = &request->message.wide_change;
+    if (change->operation == 0 && client->nodes_know_change_ids) {
+        change->operation = client_random(client);
+    }
+    change->is_repeat = request->may_be_applied || request->was_hedged;
+}
+
 static void request_queue(struct client *client, struct client_request *request,
                           struct connection *connection)
 {
+    if (request->message.type == MESSAGE_WIDE_CHANGE) {
+        change_identify(client, request);
+    }
     if (request->waits) {
         connection = overflow_pick(client, connection);
     }
@@ -247,6 +260,29 @@ static bool rival_resume(struct client *client, struct client_request *request)
     return true;
 }
 
+static bool lacks_time(const struct client *client, const struct client_request *request)
+{
+    if (client->clock.follows_nodes || client->config.is_administrator) {
+        return false;
+    }
+    const struct request_kind *kind = request_kind_of(request->message.type);
+    return request->wait_for_connection || (kind != NULL && kind->repeat != REQUEST_REPEAT_READS);
+}
+
+/* The connected nodes have told no confirmed time, and would reject the request as well. */
+static void time_await(struct client *client, struct client_request *request)
+{
+    const uint64_t next_ms = client->now_ms + RETRY_MIN_MS;
+    if (next_ms < earlier(client->time_due_ms, request->deadline_ms)) {
+        request->state = REQUEST_BACKOFF;
+        heap_insert(&client->due, &request->due, next_ms);
+    } else {
+        struct text text = error_set(request, ERR_UNAVAILABLE);
+        text_add(&text, CLIENT_NO_TIME_TEXT);
+        request_finish(client, request);
+    }
+}
+
 void request_route(struct client *client, struct client_request *request)
 {
     if (rival_resume(client, request)) {
@@ -265,7 +301,9 @@ void request_route(struct client *client, struct client_request *request)
         return;
     }
     struct connection *connection = routing_pick(client, request);
-    if (connection != NULL && request->wait_for_connection) {
+    if (connection != NULL && lacks_time(client, request)) {
+        time_await(client, request);
+    } else if (connection != NULL && request->wait_for_connection) {
         request_succeed(client, request, NULL);
     } else if (connection != NULL) {
         request_queue(client, request, connection);
@@ -527,8 +565,13 @@ static void status_received(struct client *client, struct connection *connection
     request->error.received = status->received;
     request->error.retry_after_ms = status->retry_after_ms;
     request->error.moved_to_ms = status->moved_to_ms;
-    request->may_be_applied =
-        request->may_be_applied || status->outcome_unknown || status->error == ERR_OUTCOME_UNKNOWN;
+    request->error.newer_stamp = status->newer_stamp;
+    /* lane_restamp must know whether an earlier attempt may have been applied. */
+    const bool is_restamped =
+        request->may_restamp && status->error == ERR_TOO_LATE && status->newer_stamp != 0;
+    request->may_be_applied = request->may_be_applied ||
+                              (status->outcome_unknown && !is_restamped) ||
+                              status->error == ERR_OUTCOME_UNKNOWN;
     if (status->error == ERR_CLOCK_WRONG) {
         connection->node->vote.is_void = true;
         connection->node->vote.void_since_ms = client->now_ms;

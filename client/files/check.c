@@ -131,8 +131,8 @@ static void reference_prune(struct file_check *check)
     struct columba_row_write write = row_write_of(&row, NULL, 0);
     write.stamp = check->stamp > oldest ? check->stamp : oldest;
     /* If the nodes find the stamp too old, the reference only costs later checks a read. */
-    file_job_try(job, columba_row_delete(job->client, &write, &job->service), COLUMBA_ERROR_INVALID,
-                 look_continue);
+    file_job_try_either(job, columba_row_delete(job->client, &write, &job->service),
+                        COLUMBA_ERROR_INVALID, COLUMBA_ERROR_TOO_LATE, look_continue);
 }
 
 static void referrer_ask(struct file_check *check);

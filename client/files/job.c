@@ -24,7 +24,10 @@ static void on_response(struct columba_future *response, void *context)
     if (response->client != NULL) {
         job->pending = NULL;
         job->response = response;
-        job_continue(job, response->error.code == job->harmless ? NULL : &response->error);
+        job_continue(job, response->error.code == job->harmless ||
+                                  response->error.code == job->also_harmless
+                              ? NULL
+                              : &response->error);
         job->response = NULL;
     }
     columba_future_destroy(response);
@@ -38,9 +41,17 @@ void file_job_await(struct file_job *job, struct columba_future *request, file_s
 void file_job_try(struct file_job *job, struct columba_future *request,
                   enum columba_error_code harmless, file_step *next)
 {
+    file_job_try_either(job, request, harmless, harmless, next);
+}
+
+void file_job_try_either(struct file_job *job, struct columba_future *request,
+                         enum columba_error_code harmless, enum columba_error_code also_harmless,
+                         file_step *next)
+{
     COLUMBA_ASSERT(job->pending == NULL);
     job->pending = request;
     job->harmless = harmless;
+    job->also_harmless = also_harmless;
     job->next = next;
     if (request == NULL) {
         future_refuse(job->future, ERR_NO_MEMORY, "%s", error_text(ERR_NO_MEMORY));

@@ -22,6 +22,7 @@ struct file_job {
     file_step *next;
     struct columba_future *pending;
     enum columba_error_code harmless; /* of the pending request */
+    enum columba_error_code also_harmless;
     struct alarm pause;
     struct object_request object;
     struct bucket bucket;
@@ -41,6 +42,9 @@ void file_job_await(struct file_job *job, struct columba_future *request, file_s
 /* The next step also follows this error. */
 void file_job_try(struct file_job *job, struct columba_future *request,
                   enum columba_error_code harmless, file_step *next);
+void file_job_try_either(struct file_job *job, struct columba_future *request,
+                         enum columba_error_code harmless, enum columba_error_code also_harmless,
+                         file_step *next);
 /* Sends job->object to the bucket. */
 void file_job_await_object(struct file_job *job, file_step *next);
 void file_job_pause(struct file_job *job, uint32_t pause_ms, file_step *next);

@@ -83,7 +83,8 @@ struct columba_row_write {
     bool for_good;
     /* What LAST and FIRST decide by: Unix milliseconds in the upper 48 bits, a counter in the lower
      * ones. 0: now, by the nodes' clock, and above all that this client has put or read. Not more
-     * than 10 seconds ahead (CLOCK_AHEAD), nor 30 days back (INVALID). */
+     * than 10 seconds ahead (CLOCK_AHEAD), nor 30 days back (INVALID). If a later one in the row
+     * hides some of the write: TOO_LATE, or with 0 the library chooses a higher one. */
     uint64_t stamp;
     bool allows_empty; /* `columns` with a count of 0 is like NULL */
 };
@@ -164,9 +165,9 @@ struct columba_row_condition {
  * no part in that: it merges by its stamp. The write has no stamp (INVALID), and the call's
  * consistency is of no concern.
  *
- * The library does not repeat what may have been done. After an error with `outcome_unknown` read
- * the row with `is_serial`; a node that was held up may still do it later, if the condition holds
- * then. NOT_FOUND: the row was removed for good. TOO_LARGE, UNAVAILABLE, TIMEOUT, OVERLOADED. */
+ * The library's retries are applied once. After an error with `outcome_unknown` read the row with
+ * `is_serial`: the write is in that result, or is never applied.
+ * NOT_FOUND: the row was removed for good. TOO_LARGE, UNAVAILABLE, TIMEOUT, OVERLOADED. */
 COLUMBA_API struct columba_future *columba_row_put_if(struct columba_client *client,
                                                       const struct columba_row_write *write,
                                                       const struct columba_row_condition *condition,

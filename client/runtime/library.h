@@ -173,7 +173,7 @@ struct columba_future {
     const char *conversation_name; /* in the arena: columba_future_conversation_name */
     struct columba_id message;
     uint64_t stamp;       /* of a row that is written */
-    uint32_t restamps;    /* how often that write may still get a new one */
+    bool may_restamp;     /* the library chose it, and may choose another */
     uint32_t retention_s; /* of an encrypted message that is sent or opened: as it was sealed */
     struct slice proof;   /* of one that is opened: secure/reports/proof.h */
     const uint8_t *encryptions; /* of the conversations in the result */

@@ -54,7 +54,7 @@ void core_now(struct core *core, uint64_t monotonic_ms, uint64_t unix_ms)
 {
     COLUMBA_ASSERT(monotonic_ms >= core->now_ms);
     core->now_ms = monotonic_ms;
-    core->unix_ms = unix_ms;
+    clock_set(core, unix_ms);
     clock_prove(core);
 }
 
@@ -139,9 +139,7 @@ static void event_request(struct core *core, const struct event *event)
     COLUMBA_ASSERT(event->request.connection != 0);
     COLUMBA_ASSERT(event->request.message != NULL);
     if (event->request.node == NODE_NONE) {
-        if (!clock_refuses(core, event)) {
-            request_from_client(core, event);
-        }
+        request_from_client(core, event);
         return;
     }
     struct answer_to to = {.connection = event->request.connection,

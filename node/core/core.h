@@ -248,8 +248,11 @@ uint64_t core_batch_close(struct core *core);
 
 /* When EVENT_TICK is due, by the monotonic clock. */
 uint64_t core_next_deadline_ms(const struct core *core);
-/* The stamp to put on the next frame that leaves, with HLC_IS_LED where it is. */
+/* The stamp to put on the next frame that leaves, with HLC_IS_LED where it is. 0 while the clock is
+ * wrong or not confirmed. */
 uint64_t core_clock(struct core *core);
+/* How many clocks, this node's among them, must agree to confirm it (gossip/clocks.h). */
+uint32_t core_clock_quorum(const struct core *core);
 /* By when messages were over beyond doubt: the store may forget them (engine_table.forget). 0: not
  * known yet. */
 uint64_t core_forget_ms(const struct core *core);

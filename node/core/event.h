@@ -127,6 +127,10 @@ struct event {
             bool is_trusted; /* false: clients' requests are refused, CLOCK_WRONG */
             bool
                 is_disputed; /* the others show another time, though no majority says it is wrong */
+            bool lacks_majority; /* none has confirmed it since the start, or since it was set */
+            /* The last confirmed time less the monotonic clock, by which the core goes on while its
+             * own clock is not confirmed. 0: there is none. */
+            int64_t confirmed_base_ms;
             struct slice text; /* says how wrong it is, to those who are refused; copied */
         } clock_judged;
     };

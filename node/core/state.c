@@ -62,6 +62,7 @@ struct core *core_create(struct memory *memory, const struct core_config *config
     core->config = *config;
     core->format = CLUSTER_FORMAT_MAX;
     core->clock_is_unconfirmed = config->compares_clocks;
+    core->clock_lacks_majority = config->compares_clocks;
     core->is_rebuilding = config->is_rebuilding;
     if (!core_parts_init(core, topology)) {
         core_destroy(core);

@@ -74,6 +74,7 @@ struct core {
     struct hlc hlc;
     bool clock_is_wrong;       /* machine/clock.h */
     bool clock_is_unconfirmed; /* not compared yet, or disputed */
+    bool clock_lacks_majority; /* as in EVENT_CLOCK */
     char clock_text[CLOCK_TEXT_BYTES];
     struct clock_record clock_watch;
     struct fastest_clock fastest_clock;

@@ -143,11 +143,17 @@ static const struct turn_table turn_table = {
     .commit_failed = commit_failed,
 };
 
+static void clocks_compared(struct node *node)
+{
+    clock_watch_judge(node);
+    handshake_time_push(node);
+}
+
 static const struct gossiper_table gossiper_table = {
     .address_heard = peer_gossiped_at,
     .alive_changed = peer_alive_set,
     .clock_due = clock_watch_tell,
-    .clocks_compared = clock_watch_judge,
+    .clocks_compared = clocks_compared,
     .state_changed = upgrade_look,
 };
 
@@ -346,6 +352,10 @@ static enum columba_error core_open(struct node *node, const struct node_options
     if (options->handover != NULL && options->handover->are_hints_paused) {
         node->are_hints_paused = true;
         hint_replay_pause(node->core);
+    }
+    if (options->handover != NULL) {
+        node->clock_watch.is_confirmed = options->handover->is_clock_confirmed;
+        node->clock_watch.base_ms = options->handover->clock_base_ms;
     }
     /* A rebuild follows the recovery of a corrupt store, which loses rows. */
     if (!core_config.is_rebuilding) {

@@ -30,4 +30,6 @@ void totals_hand_over(const struct node *node, struct handover *out_handover)
     out_handover->totals.shell.damage = node->earlier.shell.damage; /* the store keeps its count */
     out_handover->latencies = node->latencies;
     out_handover->are_hints_paused = node->are_hints_paused;
+    out_handover->is_clock_confirmed = node->clock_watch.is_confirmed;
+    out_handover->clock_base_ms = node->clock_watch.base_ms;
 }

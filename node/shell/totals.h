@@ -22,6 +22,8 @@ struct handover {
     struct totals totals;
     struct latencies latencies;
     bool are_hints_paused;
+    bool is_clock_confirmed;
+    int64_t clock_base_ms; /* the wall clock less the monotonic one */
 };
 
 /* Gauges have their present value. */

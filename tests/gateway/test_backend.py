@@ -61,7 +61,8 @@ class Rows(Case):
         for text in "231":
             stamp = self.put(column("l", text), column("f", text, "FIRST"),
                              column("g", text, "GREATEST"), column("s", text, "SET"))["stamp"]
-        self.put(column("l", "old"), stamp=int(stamp) - 1)
+        older = server.ask("PutRow", columns=[column("l", "old")], stamp=int(stamp) - 1, **self.row)
+        self.assert_error(older, 409, "aborted", "later timestamp")
         self.assertEqual(self.read(consistency="CONSISTENCY_ALL"), "l=1 f=2 g=3 s=1 s=2 s=3")
         server.call("DeleteRow", **self.row, columns=[{"name": "l"}, column("s", "2", "SET")])
         self.assertEqual(self.read(columns=["l", "s"]), "s=1 s=3")

@@ -20,7 +20,8 @@ def test_merge_rules_and_deletions(cluster: Cluster) -> None:
     for value in "231":
         stamp = client.put_row(*key, [Column(rule[0], value, rule)
                                       for rule in ("last", "first", "greatest", "set")])
-    client.put_row(*key, {"l": "older"}, stamp=stamp - 1)
+    with pytest.raises(columba.Error, match="TOO_LATE"):
+        client.put_row(*key, {"l": "older"}, stamp=stamp - 1)
     assert client.get_row(*key).values == {"l": b"1", "f": b"2", "g": b"3"}
     client.delete_row(*key, ["l", Column("s", "2", "set")])
     row = client.get_row(*key, columns=["l", "s"])

@@ -244,7 +244,7 @@ struct world {
     struct host_set out_hosts; /* not in the ring yet, or not any more */
     bool has_stray_node;       /* one may have served below a quorum what its empty disk took */
     bool has_full_disks;       /* a disk was full */
-    bool has_wild_clocks;      /* a node's may have been so far off that healthy ids were refused */
+    bool has_wild_clocks;      /* a majority may have confirmed a clock that is far off */
     uint64_t collected_us;     /* when a host last told another to remove garbage */
     bool is_calm;              /* no faults any more */
     bool is_over;              /* nothing starts again */

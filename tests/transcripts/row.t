@@ -54,6 +54,8 @@ A write with an earlier stamp loses. Columns expire all together, counted from t
   $ now_ms=${EPOCHSECONDS}000
   $ columba row put leases all night a=later b=too --expires 2h --stamp $((now_ms << 16))
   $ columba row put leases all night a=earlier --stamp $((now_ms - 1 << 16))
+  ! columba: put of row night in leases all: TOO_LATE: the row has a later timestamp than this write, so it keeps what that covers: repeat the write with a new timestamp if it still holds
+  [2]
   $ quietly columba row get leases all night --format json
   $ gojq -c ".columns[] | [.text, .put_ts_ms - $now_ms, .expires_at_ms - $now_ms]" out
   ["later",0,7200000]

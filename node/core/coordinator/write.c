@@ -186,6 +186,9 @@ static void write_answered(struct core *core, struct op *op, uint16_t node,
     }
     write->acked |= bit;
     write->was_stored = write->was_stored || written.was_stored;
+    if (written.newer_stamp > write->newer_stamp) {
+        write->newer_stamp = written.newer_stamp;
+    }
     if (written.membership_version > write->membership_version) {
         write->membership_version = written.membership_version;
     }

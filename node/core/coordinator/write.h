@@ -34,6 +34,7 @@ struct coordinated_write {
     uint16_t failed;             /* down, or refused */
     uint16_t conflicts;          /* of them, hold another body under the id */
     uint64_t membership_version; /* the greatest that a replica told */
+    uint64_t newer_stamp;        /* likewise, if the write has `reports_loss` */
     enum columba_error replica_error;
     bool has_failed;     /* its asker was not told that it is done, so nothing was fanned out */
     bool was_stored;     /* a replica that acknowledged had the message already */

@@ -24,6 +24,7 @@ struct waiter {
     bool was_stored;    /* WRITE: its message was here already */
     bool is_conflict;   /* WRITE: it was refused, for a body that is in this batch or before */
     struct id conversation;
+    uint64_t newer_stamp; /* WRITE: as in WRITTEN */
 };
 
 struct waiters {

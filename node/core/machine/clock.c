@@ -6,6 +6,12 @@
 #include "base/bytes.h"
 #include "node/core/machine/answer.h"
 #include "node/core/state.h"
+#include "proto/request.h"
+
+bool clock_may_stamp(const struct core *core)
+{
+    return !core->clock_is_wrong && !core->clock_lacks_majority;
+}
 
 /* False: its stamp leads too far. */
 static bool node_follow(struct core *core, uint16_t node, uint64_t clock)
@@ -92,15 +98,16 @@ uint64_t clock_stamp_before_start(const struct core *core)
 }
 
 /* Most clocks were set back together, so none is called wrong. What is written now would look older
- * than what came before it. */
+ * than what came before it. From before the start, only the stored ids tell. */
 static bool clock_went_back(const struct core *core)
 {
-    return clock_message_ms(core) + CLOCK_WRONG_MS < core->clock_watch.latest_ms;
+    return clock_message_ms(core) + CLOCK_WRONG_MS < core->clock_watch.latest_ms ||
+           clock_message_ms(core) + RECENT_LEASE_MS < core->config.ids_bound_ms;
 }
 
 uint64_t clock_known_ms(const struct core *core)
 {
-    bool is_unknown = core->clock_is_wrong || core->clock_is_unconfirmed ||
+    bool is_unknown = !clock_may_stamp(core) || core->clock_is_unconfirmed ||
                       clock_is_behind_store(core) || clock_went_back(core);
     return is_unknown ? 0 : clock_message_ms(core);
 }
@@ -156,6 +163,13 @@ bool clock_has_settled(const struct core *core)
     return !core->clock_is_wrong && core->now_ms - core->clock_watch.steady_ms >= CLOCK_SETTLES_MS;
 }
 
+void clock_set(struct core *core, uint64_t wall_ms)
+{
+    const int64_t base_ms = clock_may_stamp(core) ? 0 : core->clock_watch.confirmed_base_ms;
+    core->clock_watch.wall_ms = wall_ms;
+    core->unix_ms = base_ms != 0 ? (uint64_t)base_ms + core->now_ms : wall_ms;
+}
+
 void clock_prove(struct core *core)
 {
     struct clock_record *watch = &core->clock_watch;
@@ -188,7 +202,10 @@ void clock_judged(struct core *core, const struct event *event)
 {
     COLUMBA_ASSERT(event->type == EVENT_CLOCK); /* whose member of the union is read */
     core->clock_is_unconfirmed = event->clock_judged.is_disputed;
+    core->clock_lacks_majority = event->clock_judged.lacks_majority;
     core->clock_is_wrong = !event->clock_judged.is_trusted;
+    core->clock_watch.confirmed_base_ms = event->clock_judged.confirmed_base_ms;
+    clock_set(core, core->clock_watch.wall_ms);
     if (core->clock_is_wrong) {
         text_keep(core, event->clock_judged.text);
     } else {
@@ -197,13 +214,45 @@ void clock_judged(struct core *core, const struct event *event)
     }
 }
 
+static bool has_live_peer(const struct core *core)
+{
+    const struct cluster *cluster = &core->cluster;
+    for (uint16_t i = 0; i < cluster->topology->node_count; i++) {
+        const uint16_t node = cluster->handles[i];
+        if (node != cluster->self && cluster->peers[node].state != PEER_DOWN) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* With a peer, the answers that confirm the clock are usually on their way, so the client retries.
+ * A read stamps nothing, but judges TTLs: it waits only for the first comparison. */
+static enum columba_error unconfirmed_error(const struct core *core, uint32_t type)
+{
+    const struct request_kind *kind = request_kind_of(type);
+    const bool only_reads = kind == NULL || kind->repeat == REQUEST_REPEAT_READS;
+    if (!has_live_peer(core)) {
+        return only_reads ? COLUMBA_OK : ERR_UNAVAILABLE;
+    }
+    return only_reads && !core->clock_is_unconfirmed ? COLUMBA_OK : ERR_STARTING;
+}
+
 bool clock_refuses(struct core *core, const struct event *event)
 {
     COLUMBA_ASSERT(event->type == EVENT_REQUEST);
     COLUMBA_ASSERT(event->request.node == NODE_NONE); /* a replica needs no clock */
     /* The node itself asks for the ring's register, and all others may be waiting for that. */
-    if (!core->clock_is_wrong || event->request.connection == CONNECTION_OWN) {
+    if (clock_may_stamp(core) || event->request.connection == CONNECTION_OWN) {
         return false;
+    }
+    if (!core->clock_is_wrong) {
+        const enum columba_error error = unconfirmed_error(core, event->request.message->type);
+        if (error != COLUMBA_OK) {
+            core_refuse(core, event->request.connection, event->request.request_id, error,
+                        "too few nodes are up to confirm this node's clock: start more nodes");
+        }
+        return error != COLUMBA_OK;
     }
     core->counters.clock_wrong++;
     core_refuse(core, event->request.connection, event->request.request_id, ERR_CLOCK_WRONG,
@@ -211,8 +260,31 @@ bool clock_refuses(struct core *core, const struct event *event)
     return true;
 }
 
+/* A majority of the ring, or of this node's data centre so that it can survive the others. */
+uint32_t core_clock_quorum(const struct core *core)
+{
+    const struct topology *topology = core->cluster.topology;
+    const struct id *host = cluster_host_id(&core->cluster, core->cluster.self);
+    const struct topology_node *self = &topology->nodes[topology_node_by_host(topology, host)];
+    uint32_t all = 0;
+    uint32_t local = 0;
+    for (uint16_t i = 0; i < topology->node_count; i++) {
+        const struct topology_node *node = &topology->nodes[i];
+        if (node == self || node->state == MEMBER_NORMAL || node->state == MEMBER_LEAVING) {
+            all++;
+            local += node->datacenter == self->datacenter;
+        }
+    }
+    COLUMBA_ASSERT(local >= 1 && local <= all);
+    /* Beside other nodes, no clock confirms itself. */
+    return (local == 1 && all > 1 ? 2 : local) / 2 + 1;
+}
+
 uint64_t core_clock(struct core *core)
 {
+    if (!clock_may_stamp(core)) {
+        return 0;
+    }
     const uint64_t stamp = hlc_next(&core->hlc, core->unix_ms);
     return hlc_unix_ms(stamp) > core->unix_ms + HLC_LED_MS ? stamp | HLC_IS_LED : stamp;
 }

@@ -2,7 +2,8 @@
  * This node's wall clock, as far as it may be believed. The shell compares it with the other nodes'
  * (gossip/clocks.h) and tells the outcome (EVENT_CLOCK). A node whose clock is wrong coordinates
  * nothing: it would refuse the ids of healthy clients, or stamp what it writes with a wrong time.
- * It stays a replica, for that takes no clock.
+ * It stays a replica, for that takes no clock. Until a majority has confirmed its clock, a node
+ * stamps nothing either, and its frames carry no time.
  */
 #ifndef COLUMBA_NODE_CORE_MACHINE_CLOCK_H
 #define COLUMBA_NODE_CORE_MACHINE_CLOCK_H
@@ -17,6 +18,8 @@
 /* By a node that does not know the time: half of what there is stays for the acts to come. */
 #define VERSION_LATEST_MS (UINT64_C(1) << 47)
 
+/* A majority has confirmed the clock, and none has contradicted it since. */
+bool clock_may_stamp(const struct core *core);
 /* Follows the stamp of a frame: a client's less far than a node's, and neither further than what
  * is not yet a wrong clock. */
 void clock_follow(struct core *core, const struct event *event);
@@ -55,10 +58,15 @@ struct clock_record {
     uint64_t since_ms; /* monotonic; 0: nothing is watched */
     uint64_t unix_ms;  /* told then */
     uint64_t proved_ms;
-    uint64_t latest_ms; /* that it told when it had been steady for some seconds */
-    uint64_t ahead_ms;  /* of the monotonic clock … */
-    uint64_t steady_ms; /* … nearly the same since then */
+    uint64_t latest_ms;        /* that it told when it had been steady for some seconds */
+    uint64_t ahead_ms;         /* of the monotonic clock … */
+    uint64_t steady_ms;        /* … nearly the same since then */
+    uint64_t wall_ms;          /* what the wall clock showed last */
+    int64_t confirmed_base_ms; /* as in EVENT_CLOCK */
 };
+/* Sets core->unix_ms from the wall clock. Requests that are in flight when that clock is set still
+ * need timestamps, so until it is confirmed again the last confirmed time runs on. */
+void clock_set(struct core *core, uint64_t wall_ms);
 /* When the time was set. */
 void clock_prove(struct core *core);
 /* Nothing goes by its age before the clock was right for so long without a jump: others say by then
@@ -68,7 +76,7 @@ bool clock_has_settled(const struct core *core);
 
 /* EVENT_CLOCK. */
 void clock_judged(struct core *core, const struct event *event);
-/* True: the client's request was refused, because this node's clock is wrong. */
+/* True: the client's request was refused, because this node's clock is wrong or not confirmed. */
 bool clock_refuses(struct core *core, const struct event *event);
 
 #endif

@@ -138,8 +138,10 @@ struct op {
     struct members_load *load;
     struct coordinated_read *read;
     struct shared_read *shared_read;
-    struct activity_read *activity;
-    struct pins *pins;
+    union { /* of an inbox, or of a conversation */
+        struct activity_read *activity;
+        struct pins *pins;
+    };
     union { /* no request needs two of them at once */
         struct watermark *watermark;
         struct joining *joining;

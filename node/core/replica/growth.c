@@ -8,6 +8,7 @@
 #include "node/core/machine/partition.h"
 #include "node/core/state.h"
 #include "node/store/row/key.h"
+#include "node/store/row/loss.h"
 #include "node/store/row/purge.h"
 #include "node/store/row/row.h"
 #include "node/store/row/truncation.h"
@@ -19,11 +20,13 @@ struct growth {
     struct latch_claim claim;
     growth_gather *gather;
     unsigned replicas; /* of the partition */
+    uint64_t newer_stamp;
 };
 
-bool growth_row(struct slice packed, struct packed_row *out_row)
+bool growth_row(const struct message_write *write, struct slice packed, struct packed_row *out_row)
 {
     struct packed_reader reader;
+    struct cell deletion;
     packed_reader_init(&reader, packed);
     while (packed_reader_next(&reader, out_row)) {
         if (row_growth_bytes(out_row->row) > 0) {
@@ -33,8 +36,19 @@ bool growth_row(struct slice packed, struct packed_row *out_row)
         if (out_row->table == TABLE_WIDE && purge_marks_of(out_row->row).fence != 0) {
             return true;
         }
+        if (write->reports_loss && out_row->table == TABLE_WIDE &&
+            row_find(out_row->row, COLUMN_WIDE_DELETED, &deletion)) {
+            return true;
+        }
     }
     return false;
+}
+
+uint64_t growth_loss(const struct core *core, const struct message_write *write,
+                     const struct packed_row *row, struct slice stored)
+{
+    const bool is_asked = write->reports_loss && row->table == TABLE_WIDE;
+    return is_asked ? row_loss_stamp(stored, row->row, core->unix_ms) : 0;
 }
 
 static void growth_end(struct core *core, struct op *op)
@@ -52,13 +66,13 @@ static void growth_refuse(struct core *core, struct op *op, enum columba_error e
     growth_end(core, op);
 }
 
-static enum columba_error growth_judge(const struct growth *growth, struct slice packed,
-                                       struct arena *arena)
+static enum columba_error growth_judge(const struct core *core, struct growth *growth,
+                                       struct slice packed, struct arena *arena)
 {
     struct packed_reader reader;
     struct packed_row stored = {.table = 0};
     struct packed_row row;
-    bool grows = growth_row(growth->write.packed, &row);
+    bool grows = growth_row(&growth->write, growth->write.packed, &row);
     COLUMBA_ASSERT(grows);
     packed_reader_init(&reader, packed);
     if (!packed_reader_next(&reader, &stored)) {
@@ -67,6 +81,7 @@ static enum columba_error growth_judge(const struct growth *growth, struct slice
     if (row.table == TABLE_WIDE && truncation_outdates(stored.row, row.row)) {
         return ERR_STALE_MEMBERS; /* request/tables/row_write.h */
     }
+    growth->newer_stamp = growth_loss(core, &growth->write, &row, stored.row);
     return row_growth_judge(row.table, stored.row, row.row,
                             row_growth_max(row.table, growth->replicas), arena);
 }
@@ -74,13 +89,13 @@ static enum columba_error growth_judge(const struct growth *growth, struct slice
 /* Others look when what was gathered can be read: until it is durable the latch is held. */
 static void row_read(struct core *core, struct op *op, const struct event *event)
 {
-    const struct growth *growth = op->request;
+    struct growth *growth = op->request;
     enum columba_error error = event->read_done.error;
     if (error == COLUMBA_OK) {
-        error = growth_judge(growth, event->read_done.packed, &op->arena);
+        error = growth_judge(core, growth, event->read_done.packed, &op->arena);
     }
     if (error == COLUMBA_OK) {
-        error = growth->gather(core, &growth->write, &growth->to);
+        error = growth->gather(core, &growth->write, &growth->to, growth->newer_stamp);
     }
     if (error != COLUMBA_OK) {
         growth_refuse(core, op, error);
@@ -95,7 +110,7 @@ static void row_ask(struct core *core, struct op *op)
 {
     struct growth *growth = op->request;
     struct packed_row row;
-    bool grows = growth_row(growth->write.packed, &row);
+    bool grows = growth_row(&growth->write, growth->write.packed, &row);
     COLUMBA_ASSERT(grows);
     struct partition partition =
         partition_of(&core->cluster, growth->write.partition_kind, &growth->write.partition);
@@ -118,7 +133,7 @@ struct id growth_latch(const struct message_write *write)
 {
     struct id latch = write->partition;
     struct packed_row row;
-    if (write->partition_kind == PARTITION_WIDE && growth_row(write->packed, &row)) {
+    if (write->partition_kind == PARTITION_WIDE && growth_row(write, write->packed, &row)) {
         XXH128_canonical_t canonical;
         XXH128_canonicalFromHash(&canonical,
                                  XXH3_128bits(row.clustering.data, row.clustering.size));

@@ -16,10 +16,14 @@
 
 /* Gathers the fragment into the open batch, which answers when it is durable; or says why not. */
 typedef enum columba_error growth_gather(struct core *core, const struct message_write *write,
-                                         const struct answer_to *to);
+                                         const struct answer_to *to, uint64_t newer_stamp);
 
-/* The fragment's row that grows; false: none does. */
-bool growth_row(struct slice packed, struct packed_row *out_row);
+/* The first of the write's rows in `packed` that must be read: it grows, or it is deleted and the
+ * write has `reports_loss`. False: there is none. */
+bool growth_row(const struct message_write *write, struct slice packed, struct packed_row *out_row);
+/* For WRITTEN: the timestamp in the stored row that this row of the write loses to, or 0. */
+uint64_t growth_loss(const struct core *core, const struct message_write *write,
+                     const struct packed_row *row, struct slice stored);
 /* False: no room. */
 bool growth_begin(struct core *core, const struct message_write *write, const struct answer_to *to,
                   growth_gather *gather);

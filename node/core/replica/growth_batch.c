@@ -14,6 +14,7 @@ struct growth_batch {
     struct answer_to to;
     growth_gather *gather;
     struct slice unchecked; /* the packed rows from the one that is being checked */
+    uint64_t newer_stamp;
     uint32_t held;
     struct latch_claim claims[];
 };
@@ -32,7 +33,8 @@ bool growth_is_of_batch(const struct message_write *write)
 {
     struct packed_row row;
     return write->partition_kind == PARTITION_WIDE && !write->is_repair &&
-           growth_row(write->packed, &row) && growth_row(rows_after(write->packed, &row), &row);
+           growth_row(write, write->packed, &row) &&
+           growth_row(write, rows_after(write->packed, &row), &row);
 }
 
 static void batch_end(struct core *core, struct op *op)
@@ -56,7 +58,8 @@ static void batch_reject(struct core *core, struct op *op, enum columba_error er
 static void batch_gather(struct core *core, struct op *op)
 {
     const struct growth_batch *batch = op->request;
-    const enum columba_error error = batch->gather(core, &batch->write, &batch->to);
+    const enum columba_error error =
+        batch->gather(core, &batch->write, &batch->to, batch->newer_stamp);
     if (error != COLUMBA_OK) {
         batch_reject(core, op, error);
     } else if (batch_has_room(&core->batch)) {
@@ -69,14 +72,14 @@ static void batch_gather(struct core *core, struct op *op)
 static struct packed_row row_unchecked(const struct growth_batch *batch)
 {
     struct packed_row row;
-    const bool grows = growth_row(batch->unchecked, &row);
+    const bool grows = growth_row(&batch->write, batch->unchecked, &row);
     COLUMBA_ASSERT(grows);
     return row;
 }
 
 static enum columba_error row_judge(struct core *core, struct op *op, struct slice packed)
 {
-    const struct growth_batch *batch = op->request;
+    struct growth_batch *batch = op->request;
     const struct packed_row row = row_unchecked(batch);
     const struct partition partition =
         partition_of(&core->cluster, PARTITION_WIDE, &batch->write.partition);
@@ -89,6 +92,8 @@ static enum columba_error row_judge(struct core *core, struct op *op, struct sli
     if (truncation_outdates(stored.row, row.row)) {
         return ERR_STALE_MEMBERS; /* request/tables/row_write.h */
     }
+    const uint64_t newer_stamp = growth_loss(core, &batch->write, &row, stored.row);
+    batch->newer_stamp = newer_stamp > batch->newer_stamp ? newer_stamp : batch->newer_stamp;
     return row_growth_judge(TABLE_WIDE, stored.row, row.row,
                             row_growth_max(TABLE_WIDE, partition.replicas->count),
                             &core->effects.arena);
@@ -107,7 +112,7 @@ static void row_received(struct core *core, struct op *op, const struct event *e
     }
     struct packed_row row = row_unchecked(batch);
     batch->unchecked = rows_after(batch->unchecked, &row);
-    if (growth_row(batch->unchecked, &row)) {
+    if (growth_row(&batch->write, batch->unchecked, &row)) {
         row_lock(core, op);
     } else {
         batch_gather(core, op);
@@ -143,12 +148,13 @@ static void row_lock(struct core *core, struct op *op)
 }
 
 /* 0: they are not WIDE rows in ascending order. */
-static uint32_t growing_rows_count(struct slice packed)
+static uint32_t growing_rows_count(const struct message_write *write)
 {
+    struct slice packed = write->packed;
     struct packed_row row;
     struct slice previous = slice_of(NULL, 0);
     uint32_t count = 0;
-    while (growth_row(packed, &row)) {
+    while (growth_row(write, packed, &row)) {
         if (row.table != TABLE_WIDE || slice_compare(previous, row.clustering) >= 0) {
             return 0;
         }
@@ -162,7 +168,7 @@ static uint32_t growing_rows_count(struct slice packed)
 enum columba_error growth_batch_begin(struct core *core, const struct message_write *write,
                                       const struct answer_to *to, growth_gather *gather)
 {
-    const uint32_t count = growing_rows_count(write->packed);
+    const uint32_t count = growing_rows_count(write);
     if (count == 0 || count > WIDE_BATCH_ROWS_MAX) {
         return ERR_MALFORMED;
     }

@@ -26,7 +26,8 @@ static void relay_answered(struct core *core, struct op *op, uint16_t node,
             (struct message_relayed){.operation = relay->asked,
                                      .host = *cluster_host_id(&core->cluster, node),
                                      .error = written.error,
-                                     .membership_version = written.membership_version};
+                                     .membership_version = written.membership_version,
+                                     .newer_stamp = written.newer_stamp};
         mail_ask(core, relay->asker, 0, message);
     }
     if (--relay->awaited == 0) {
@@ -93,8 +94,9 @@ void replica_relayed(struct core *core, const struct message_relayed *relayed, u
         return;
     }
     uint16_t other = core->cluster.handles[position];
-    const struct message answer = {
-        .type = MESSAGE_WRITTEN,
-        .written = {.error = relayed->error, .membership_version = relayed->membership_version}};
+    const struct message answer = {.type = MESSAGE_WRITTEN,
+                                   .written = {.error = relayed->error,
+                                               .membership_version = relayed->membership_version,
+                                               .newer_stamp = relayed->newer_stamp}};
     answer_deliver_by(core, other, node, relayed->operation, &answer);
 }

@@ -48,7 +48,7 @@ static bool write_may_grow(const struct message_write *write)
 static bool write_grows(const struct message_write *write)
 {
     struct packed_row row;
-    return write_may_grow(write) && !write->is_repair && growth_row(write->packed, &row);
+    return write_may_grow(write) && !write->is_repair && growth_row(write, write->packed, &row);
 }
 
 static enum columba_error form_check(const struct packed_row *row, bool may_grow)
@@ -90,9 +90,9 @@ static bool row_is_ahead(const struct core *core, const struct packed_row *row)
 static enum columba_error rows_check(const struct core *core, const struct message_write *write,
                                      bool has_form)
 {
-    /* A replica whose own clock is wrong cannot judge it. */
+    /* A replica whose own clock is not confirmed cannot judge it. */
     bool may_grow = write->is_repair || write_may_grow(write);
-    bool judges_time = !write->is_repair && !core->clock_is_wrong;
+    bool judges_time = !write->is_repair && clock_may_stamp(core);
     struct packed_reader reader;
     struct packed_row row;
     enum columba_error error = COLUMBA_OK;
@@ -257,7 +257,7 @@ static void looked(struct core *core, struct op *op)
 
 /* One that makes a row grow, after its row was read; meanwhile the room may have gone. */
 static enum columba_error growth_gathered(struct core *core, const struct message_write *write,
-                                          const struct answer_to *to)
+                                          const struct answer_to *to, uint64_t newer_stamp)
 {
     struct partition partition =
         partition_of(&core->cluster, write->partition_kind, &write->partition);
@@ -268,6 +268,7 @@ static enum columba_error growth_gathered(struct core *core, const struct messag
         error = write_gather(core, write, partition.token, &none, to, &waiter);
     }
     if (error == COLUMBA_OK) {
+        waiter.newer_stamp = newer_stamp;
         batch_wait(&core->batch, &waiter);
     }
     return error;
@@ -507,7 +508,8 @@ void replica_write_committed(struct core *core, const struct waiter *waiter,
     }
     /* What a failed commit wrote may be found on the disk at the next start. */
     struct message_written written = {.error = error == COLUMBA_OK ? error : ERR_OUTCOME_UNKNOWN,
-                                      .was_stored = waiter->was_stored};
+                                      .was_stored = waiter->was_stored,
+                                      .newer_stamp = waiter->newer_stamp};
     if (error == COLUMBA_OK && waiter->wants_version) {
         written.membership_version = version_cache_get(&core->versions, &waiter->conversation);
         if (written.membership_version == 0) {

@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "node/core/machine/answer.h"
+#include "node/core/machine/clock.h"
 #include "node/core/request/begin.h"
 #include "node/core/state.h"
 
@@ -40,6 +41,9 @@ void request_from_client(struct core *core, const struct event *event)
     if (!id_is_zero(user) && !request_may(event->request.message, user)) {
         core_refuse(core, event->request.connection, event->request.request_id, ERR_FORBIDDEN,
                     "this is a user identity: it speaks for this user only");
+        return;
+    }
+    if (clock_refuses(core, event)) {
         return;
     }
     uint32_t wait_ms =

@@ -8,9 +8,14 @@
  * revision at which he found it empty has judged by the row as it is.
  *
  *   the register --empty--> the row is read --met--> register: the fragment -> written -> answer
- *     |   ^                       '--not met--> register: the same still? -> answer       |
+ *     |   ^                       '--not met--> register: a fence ----------> answer      |
  *     |   '------------------- somebody was quicker, at either <-'                    emptied
  *     '--holds one: it is written, and the register emptied
+ *
+ * The register also remembers the ids of its newest changes. A client's id among them shows that
+ * its call was applied. A fence is a change that leaves the register empty, and whose id holds the
+ * time of a call that wrote nothing. No conditional write from before that time is applied any
+ * more.
  *
  * A coordinator takes the changes of one row one after the other. Clients go to the partition's
  * first replica, so mostly nobody is quicker.
@@ -44,6 +49,13 @@
  * have looked whether it was done. */
 #define PATIENCE_WRITES 4u
 
+/* A fence's id is a hybrid time with this in place of its highest byte, which changes once in 34
+ * years. A random id that looks like one names a time that is far away. */
+constexpr uint64_t FENCE_TAG = UINT64_C(0xfe) << 56;
+constexpr uint64_t FENCE_TAG_MASK = UINT64_C(0xff) << 56;
+/* The most by which a call that met a fence is told to lead the clock. */
+constexpr uint64_t FENCE_LEAD_MAX_MS = 1000;
+
 _Static_assert(2 * WIDE_ROW_MAX_BYTES <= DOCUMENT_MAX_BYTES, "a fragment fits a register");
 
 struct change {
@@ -62,6 +74,9 @@ struct change {
     bool is_decided;       /* … and the register has taken it */
     uint64_t stamp;        /* of that fragment */
     uint64_t naming_mark;  /* coordinator/rows/partition_naming.h */
+    uint64_t fence;        /* to be stored if nothing is written */
+    bool was_applied;      /* by another attempt of the call */
+    struct register_history history;
 };
 
 static void change_end(struct core *core, struct op *op)
@@ -75,7 +90,9 @@ static void change_end(struct core *core, struct op *op)
 static void change_fail(struct core *core, struct op *op)
 {
     COLUMBA_ASSERT(op->status.error != COLUMBA_OK);
+    const struct change *change = op->request;
     op->status.outcome_unknown = false;
+    op->may_be_applied = op->may_be_applied || change->was_applied;
     if (!op->may_be_applied && op->status.error == ERR_OUTCOME_UNKNOWN) {
         op->status.error = ERR_TIMEOUT;
     }
@@ -136,7 +153,8 @@ static void row_read(struct core *core, struct op *op, enum consistency level, o
 static void register_read(struct core *core, struct op *op, op_next *done)
 {
     struct change *change = op->request;
-    change->wish = (struct register_wish){.is_read = true, .done = done};
+    change->wish =
+        (struct register_wish){.is_read = true, .history = &change->history, .done = done};
     register_ask(core, op, &change->register_id);
 }
 
@@ -149,9 +167,35 @@ static void register_change(struct core *core, struct op *op, uint64_t operation
                                                      .revision = change->revision,
                                                      .value = fragment,
                                                      .is_removal = fragment.size == 0},
+                                          .history = &change->history,
                                           .done = done};
     bytes_put_u64_be(change->wish.change.operation.bytes, operation);
     register_ask(core, op, &change->register_id);
+}
+
+static bool history_has(const struct register_history *history, uint64_t operation)
+{
+    for (uint32_t i = 0; i < history->count; i++) {
+        if (history->operations[i] == operation) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The time of the highest fence; 0: there is none. */
+static uint64_t history_fence(const struct core *core, const struct register_history *history)
+{
+    const uint64_t latest = hlc_of_unix_ms(core->unix_ms + REPLICA_CLOCK_AHEAD_MAX_MS);
+    uint64_t highest = 0;
+    for (uint32_t i = 0; i < history->count; i++) {
+        const uint64_t id = history->operations[i];
+        const uint64_t stamp = (latest & FENCE_TAG_MASK) | (id & ~FENCE_TAG_MASK);
+        if ((id & FENCE_TAG_MASK) == FENCE_TAG && stamp <= latest && stamp > highest) {
+            highest = stamp;
+        }
+    }
+    return highest;
 }
 
 /* ---- what was decided is written ---- */
@@ -186,6 +230,10 @@ static void fragment_written(struct core *core, struct op *op)
     if (change->is_decided) {
         partition_naming_confirm(core, op, change->naming_mark);
         change_answer(core, op);
+    }
+    if (change->is_decided && change->was_applied) {
+        change_end(core, op); /* the register is empty already */
+        return;
     }
     register_empty(core, op);
 }
@@ -239,11 +287,22 @@ static void other_finish(struct core *core, struct op *op, struct slice fragment
 
 /* ---- deciding ---- */
 
+/* The register knows the client's id, but perhaps from another attempt with another timestamp. */
+static bool may_be_other_attempt(const struct change *change)
+{
+    const struct message_register_state *told = &change->wish.told;
+    return change->asked.operation != 0 &&
+           (told->revision != change->revision + 1 || !slice_equal(told->value, change->fragment));
+}
+
 static void proposed(struct core *core, struct op *op)
 {
     struct change *change = op->request;
     if (op->status.error != COLUMBA_OK) {
         change_fail(core, op);
+    } else if (change->wish.told.was_changed && may_be_other_attempt(change)) {
+        op->may_be_applied = false; /* was_applied takes its place */
+        register_heard(core, op);
     } else if (change->wish.told.was_changed) {
         change->is_decided = true;
         change->revision++;
@@ -349,6 +408,24 @@ static void room_made(struct core *core, struct op *op)
     }
 }
 
+/* False: a later call was answered without a write, and op->status says so. The time to use leads
+ * by twice the call's delay, or a distant client could never get past one that polls the row. */
+static bool fence_check(struct core *core, struct op *op)
+{
+    const struct change *change = op->request;
+    if (call_order_check(core, op, &change->call, history_fence(core, &change->history))) {
+        return true;
+    }
+    const uint64_t called_ms = hlc_unix_ms(change->call.stamp);
+    const uint64_t lead_ms = called_ms < core->unix_ms ? 2 * (core->unix_ms - called_ms) : 0;
+    const uint64_t least_ms =
+        core->unix_ms + (lead_ms < FENCE_LEAD_MAX_MS ? lead_ms : FENCE_LEAD_MAX_MS);
+    if (op->status.moved_to_ms < least_ms) {
+        op->status.moved_to_ms = least_ms;
+    }
+    return false;
+}
+
 static void change_propose(struct core *core, struct op *op)
 {
     const struct change *change = op->request;
@@ -372,11 +449,14 @@ static void change_propose(struct core *core, struct op *op)
         change_refuse(core, op, error, error == ERR_TOO_LARGE ? WIDE_ROW_IS_FULL : "");
         return;
     }
-    if (!call_order_check(core, op, &change->call, replaced_stamp(change, stored))) {
+    if (!call_order_check(core, op, &change->call, replaced_stamp(change, stored)) ||
+        !fence_check(core, op)) {
         change_fail(core, op);
         return;
     }
-    register_change(core, op, operation_make(core), change->fragment, proposed);
+    const uint64_t operation =
+        change->asked.operation != 0 ? change->asked.operation : operation_make(core);
+    register_change(core, op, operation, change->fragment, proposed);
 }
 
 /* Replicas answer at different moments: with changes in between, a row may be read with the later
@@ -390,6 +470,59 @@ static void row_confirmed(struct core *core, struct op *op)
     } else {
         register_heard(core, op);
     }
+}
+
+static void fence_stored(struct core *core, struct op *op)
+{
+    struct change *change = op->request;
+    op->may_be_applied = false; /* the row is as it was */
+    change->revision += op->status.error == COLUMBA_OK && change->wish.told.was_changed;
+    row_confirmed(core, op);
+}
+
+/* The new revision also stops a coordinator that has checked an earlier call and then stalled. */
+static void fence_store(struct core *core, struct op *op)
+{
+    const struct change *change = op->request;
+    if (history_fence(core, &change->history) >= change->fence) {
+        register_read(core, op, row_confirmed);
+        return;
+    }
+    register_change(core, op, FENCE_TAG | (change->fence & ~FENCE_TAG_MASK), slice_of(NULL, 0),
+                    fence_stored);
+}
+
+/* The attempt that was applied may have ended before it named the partition. */
+static void repeat_finish(struct core *core, struct op *op)
+{
+    struct change *change = op->request;
+    change->is_decided = true;
+    change->stamp = change->call.stamp != 0 ? change->call.stamp : change->fence;
+    if (change->row.size > 0) {
+        fragment_write(core, op, change->row);
+    } else {
+        change_answer(core, op);
+        change_end(core, op);
+    }
+}
+
+static bool has_timestamp(const struct message_wide_change *asked)
+{
+    struct reader reader = reader_of(asked->columns);
+    struct wide_column column;
+    while (wide_column_next(&reader, &column)) {
+        if (column.kind == WIDE_LAST || column.kind == WIDE_ELEMENT) {
+            return true;
+        }
+    }
+    return asked->removal == WIDE_REMOVES_ROW && asked->columns.size == 0;
+}
+
+/* The register may have forgotten the id. But an applied call leaves the row at least as new. */
+static bool repeat_is_in_doubt(const struct change *change)
+{
+    return change->asked.is_repeat && change->history.count == REGISTER_OPERATIONS_MAX &&
+           (wide_row_newest(change->row) >= change->call.stamp || !has_timestamp(&change->asked));
 }
 
 static void row_heard(struct core *core, struct op *op)
@@ -408,8 +541,14 @@ static void row_heard(struct core *core, struct op *op)
     const bool writes = change->asked.columns.size > 0 || change->asked.removal != 0;
     if (!op_keep(op, packed.row, &change->row)) {
         change_refuse(core, op, ERR_NO_MEMORY, "");
+    } else if (change->was_applied) {
+        repeat_finish(core, op);
+    } else if (repeat_is_in_doubt(change)) {
+        op->may_be_applied = true;
+        change_refuse(core, op, ERR_OUTCOME_UNKNOWN,
+                      "the row has changed too often to tell whether this write was applied");
     } else if (!writes || !wide_row_meets(change->row, change->judged_ms, &change->asked)) {
-        register_read(core, op, row_confirmed);
+        fence_store(core, op);
     } else if (change->asked.columns.size > 0 && row_find(change->row, COLUMN_WIDE_GONE, &gone)) {
         /* Else each who asks for a row that is not there would be told that it is his. */
         change_refuse(core, op, ERR_NOT_FOUND, "the row was permanently removed");
@@ -425,6 +564,9 @@ static void register_heard(struct core *core, struct op *op)
     if (op->status.error != COLUMBA_OK) {
         change_fail(core, op);
         return;
+    }
+    if (change->asked.operation != 0 && history_has(&change->history, change->asked.operation)) {
+        change->was_applied = true;
     }
     if (++change->looks > LOOKS_MAX) {
         change_refuse(core, op, ERR_TIMEOUT, "too much contention on the row: nothing was changed");
@@ -469,6 +611,7 @@ static void change_begin(struct core *core, const struct event *event,
     if (event->request.message->type == MESSAGE_WIDE_CHANGE) {
         change->call = call_time_of(core, event);
     }
+    change->fence = change->call.stamp != 0 ? change->call.stamp : clock_stamp_fastest(core);
     const struct id latch = wide_row_latch(&asked->partition, asked->key);
     if (!op_keep(op, asked->key, &change->asked.key) ||
         !op_keep(op, asked->columns, &change->asked.columns) ||
@@ -512,6 +655,9 @@ void wide_read_serial(struct core *core, const struct event *event)
     if (!id_is_zero(&event->request.user)) {
         request_reject(core, event, ERR_FORBIDDEN,
                        "SERIAL reads need a service identity, not a user identity");
+    } else if (!clock_may_stamp(core)) {
+        request_reject(core, event, ERR_UNAVAILABLE,
+                       "too few nodes are up to confirm this node's clock");
     } else if (!is_of_one_row(request)) {
         request_reject(core, event, ERR_INVALID, "a SERIAL read covers one row, not a range");
     } else {

@@ -9,6 +9,7 @@
 #include "node/core/coordinator/read/read.h"
 #include "node/core/coordinator/rows/file_hold.h"
 #include "node/core/coordinator/rows/wide_row.h"
+#include "node/core/coordinator/rows/wide_store.h"
 #include "node/core/machine/answer.h"
 #include "node/core/machine/clock.h"
 #include "node/core/request/begin.h"
@@ -17,6 +18,7 @@
 #include "node/core/request/wide.h"
 #include "node/core/state.h"
 #include "node/store/row/key.h"
+#include "node/store/row/loss.h"
 #include "node/store/row/row.h"
 #include "proto/wide.h"
 
@@ -29,6 +31,8 @@ struct clearing {
     struct slice from;
     struct slice to;
     uint64_t stamp;
+    bool reports_loss;
+    uint64_t newer_stamp;          /* the highest that outlives the removals */
     struct message_wide_page page; /* how far it has got */
 };
 
@@ -60,7 +64,7 @@ static bool is_there(struct core *core, struct slice row, struct writer scratch)
 /* Removals of all rows that were read. False: no memory. */
 static bool removals_make(struct core *core, struct op *op, struct slice *out_packed)
 {
-    const struct clearing *clearing = op->request;
+    struct clearing *clearing = op->request;
     COLUMBA_ASSERT(clearing->stamp >= 2); /* request_wide_clear */
     const struct coordinated_read *read = op->read;
     size_t room = read->row_count * (size_t)REMOVAL_BYTES + 1;
@@ -78,6 +82,8 @@ static bool removals_make(struct core *core, struct op *op, struct slice *out_pa
     packed_reader_init(&reader, read->packed);
     while (packed_reader_next(&reader, &packed)) {
         if (is_there(core, packed.row, writer_of(scratch, read->packed.size + 1))) {
+            const uint64_t newer = row_loss_stamp(packed.row, row, clock_message_ms(core));
+            clearing->newer_stamp = newer > clearing->newer_stamp ? newer : clearing->newer_stamp;
             packed.row = row;
             packed_row_write(&writer, &packed);
         }
@@ -116,6 +122,11 @@ static void rows_read(struct core *core, struct op *op)
     }
     if (!place_keep(op, clearing) || !removals_make(core, op, &clearing->write.packed)) {
         op_refuse(core, op, ERR_NO_MEMORY, NULL);
+        return;
+    }
+    if (clearing->reports_loss && clearing->newer_stamp != 0) {
+        op->status = wide_loss_status(core, clearing->newer_stamp);
+        op_finish(core, op);
         return;
     }
     if (clearing->write.packed.size == 0) {
@@ -162,6 +173,7 @@ void request_wide_clear(struct core *core, const struct event *event)
     clearing->write = (struct guarded_write){
         .user = event->request.user, .partition = request->partition, .done = removals_written};
     clearing->stamp = request->stamp;
+    clearing->reports_loss = request->reports_loss;
     op->reserve = (uint8_t)wide_removal_reserve(event);
     if (!op_keep(op, request->from, &clearing->from) || !op_keep(op, request->to, &clearing->to)) {
         op_refuse(core, op, ERR_NO_MEMORY, NULL);

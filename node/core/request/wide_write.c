@@ -8,6 +8,8 @@
 #include "node/core/request/tables/row_write.h"
 #include "node/core/coordinator/rows/wide_purge.h"
 #include "node/core/coordinator/rows/wide_row.h"
+#include "node/core/coordinator/rows/wide_store.h"
+#include "node/core/coordinator/write.h"
 #include "node/core/machine/answer.h"
 #include "node/core/machine/clock.h"
 #include "node/core/request/begin.h"
@@ -65,8 +67,23 @@ static bool only_removes(const struct message_wide_write *request)
     return !request->only_names && row_batch_only_removes(request->rows);
 }
 
+/* It takes effect wholly or not at all, whatever the row has. */
+static bool is_one_cell(const struct message_wide_write *request)
+{
+    struct reader reader = reader_of(request->columns);
+    struct wide_column column;
+    return request->removal == WIDE_REMOVES_NOTHING && wide_column_next(&reader, &column) &&
+           reader_left(&reader) == 0;
+}
+
 static void wide_written(struct core *core, struct op *op)
 {
+    const struct row_write *writing = op->request;
+    if (op->status.error == COLUMBA_OK && writing->write.reports_loss &&
+        op->write->newer_stamp != 0) {
+        op->status = wide_loss_status(core, op->write->newer_stamp);
+        op->status.outcome_unknown = !writing->is_one_cell;
+    }
     if (op->status.error == ERR_TOO_LARGE) {
         op->status.text = slice_of_text(WIDE_ROW_IS_FULL);
     }
@@ -118,6 +135,8 @@ void request_wide_write(struct core *core, const struct event *event)
     struct row_write *writing = op->request;
     writing->write.user = event->request.user;
     writing->write.partition = request->partition;
+    writing->write.reports_loss = request->reports_loss;
+    writing->is_one_cell = is_one_cell(request);
     writing->done = wide_written;
     if (!fragment_make(core, op, request)) {
         op_refuse(core, op, ERR_NO_MEMORY, NULL);

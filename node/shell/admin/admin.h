@@ -55,7 +55,7 @@
  *    "open_files_max": n, "connections_max": n,
  *    "clock": {"offset_ms": n,    this node's less the median of the others'
  *              "compared": n,     so many of them
- *              "wrong": bool}}
+ *              "wrong": bool, "confirmed": bool}}
  *   latency: {"count": n, "sum_us": n,
  *             "up_to_us": {"1000": n, …},   so many took no longer
  *             "p50_us": n, "p99_us": n, "p999_us": n, "max_us": n, "mean_us": n}

@@ -61,6 +61,7 @@ struct connection {
     struct id newcomer;   /* as an administrator it may have this node taken in, and nothing else */
     uint8_t state;        /* enum connection_state */
     bool is_welcomed;     /* ahead of its HELLO, or since it was carried over */
+    bool lacks_time;      /* its last WELCOME had WELCOME_LACKS_TIME */
     bool is_resumed;      /* it was a node's before this handshake */
     uint8_t audited;      /* a bit for each kind that audit_bulk has recorded */
     uint8_t protocol;     /* the version agreed on in the handshake */

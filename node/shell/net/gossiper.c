@@ -396,6 +396,9 @@ static enum columba_error gossip_make(struct node *node)
     config.seeds = seeds;
     config.random_seed = random_next(&node->random);
     config.incarnation = node->turn.unix_ms;
+    config.clock_quorum = core_clock_quorum(node->core);
+    config.was_clock_confirmed = node->clock_watch.is_confirmed; /* before a reload */
+    config.confirmed_base_ms = node->clock_watch.base_ms;
     return gossip_create(memory_system(), &config, node_now_ms(node), &node->gossiper.gossip);
 }
 
@@ -457,6 +460,7 @@ enum columba_error gossiper_open(struct node *node, const struct gossiper_table 
         return failed == UV_EADDRINUSE ? ERR_IN_USE : ERR_IO;
     }
     state_set(node);
+    table->clock_due(node);
     drain_all(node);
     return COLUMBA_OK;
 }

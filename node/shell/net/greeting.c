@@ -35,6 +35,7 @@ struct message greeting_welcome(const struct node *node, const struct topology_k
              .host_id = topology->nodes[node->self].host_id,
              .cluster_name = topology->cluster_name,
              .software = slice_of_text(NODE_SOFTWARE),
+             .features = node->clock_watch.knows_time ? 0 : WELCOME_LACKS_TIME,
              .unix_ms = clock_watch_unix_ms(node),
              .topology_version = topology->version,
              .nodes = node->greeting.nodes,

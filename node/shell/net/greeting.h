@@ -12,6 +12,7 @@ struct node;
 struct greeting {
     struct message_node *nodes;
     uint32_t pushed_version; /* of the address book: all clients have it */
+    bool owes_time;          /* a WELCOME had WELCOME_LACKS_TIME */
     struct message_factor factors[TOPOLOGY_VARIANTS_MAX][DATACENTERS_MAX];
 };
 

@@ -181,6 +181,8 @@ static void addresses_prepare(struct connection *connection)
 {
     greeting_addresses_set(connection->node);
     connection->addresses_version = connection->node->addresses.version;
+    connection->lacks_time = !connection->node->clock_watch.knows_time;
+    connection->node->greeting.owes_time |= connection->lacks_time;
 }
 
 static void settle(struct connection *connection, uint64_t asked_id,
@@ -205,6 +207,9 @@ static void settle(struct connection *connection, uint64_t asked_id,
             greeting_shorten(node, hello, &welcome.welcome);
         }
         connection_answer(connection, asked_id, &welcome);
+    } else if (state == CONNECTION_CLIENT && connection->lacks_time &&
+               node->clock_watch.knows_time) {
+        handshake_welcome_push(connection); /* the clock was confirmed since the early WELCOME */
     }
 }
 
@@ -345,6 +350,22 @@ void handshake_welcome_push(struct connection *connection)
     const struct message welcome =
         greeting_welcome(connection->node, keyspace_of(connection), connection->protocol, false);
     connection_answer(connection, 0, &welcome);
+}
+
+void handshake_time_push(struct node *node)
+{
+    if (!node->clock_watch.knows_time || !node->greeting.owes_time) {
+        return;
+    }
+    node->greeting.owes_time = false;
+    list_for_each_safe(at, &node->connections.all)
+    {
+        struct connection *connection = container_of(at, struct connection, link);
+        if (connection->lacks_time && connection->state == CONNECTION_CLIENT &&
+            connection->stream.state == STREAM_OPEN) {
+            handshake_welcome_push(connection);
+        }
+    }
 }
 
 /* Of all WELCOMEs that one sweep pushes: about 4 MiB, at 16 tokens a node. */

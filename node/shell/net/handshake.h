@@ -31,6 +31,8 @@ void handshake_welcome_push(struct connection *connection);
 
 struct node;
 
+/* Sends another WELCOME to the clients that got none with a confirmed time, if there is one now. */
+void handshake_time_push(struct node *node);
 /* With each sweep: after a node has moved, sends clients another WELCOME. */
 void handshake_addresses_push(struct node *node);
 

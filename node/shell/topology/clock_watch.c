@@ -28,6 +28,9 @@ static int64_t base_now(const struct node *node)
 void clock_watch_tell(struct node *node)
 {
     COLUMBA_ASSERT(node->gossiper.gossip != NULL);
+    if (!node->clock_watch.is_told) { /* as the new core has it, whatever was handed over */
+        node->clock_watch.is_confirmed = !core_config_of(node->core)->compares_clocks;
+    }
     node->clock_watch.is_told = true;
     node->clock_watch.base_ms = base_now(node);
     gossip_wall(node->gossiper.gossip, node_now_ms(node), node->turn.unix_ms);
@@ -58,15 +61,17 @@ static void core_tell(struct node *node, const struct gossip_clock *clock, const
              "this node's clock is %s those of the other nodes: it rejects requests until the "
              "clock is corrected; use another node",
              away);
-    event.clock_judged.is_trusted = !clock->is_wrong;
+    event.clock_judged.is_trusted = !clock->is_wrong && !clock->is_disputed;
     event.clock_judged.is_disputed = !clock->agrees;
+    event.clock_judged.lacks_majority = !clock->is_confirmed;
+    event.clock_judged.confirmed_base_ms = clock->confirmed_base_ms;
     event.clock_judged.text = slice_of_text(text);
     turn_event(node, &event);
 }
 
 static void wrong_changed(struct node *node, const struct gossip_clock *clock, const char *away)
 {
-    node->clock_watch.is_wrong = clock->is_wrong;
+    node->clock_watch.is_wrong = clock->is_wrong || clock->is_disputed;
     core_tell(node, clock, away);
     gossiper_status_set(node);
     if (clock->is_wrong) {
@@ -75,6 +80,12 @@ static void wrong_changed(struct node *node, const struct gossip_clock *clock, c
                   " compared): it rejects client requests until the clock is corrected. Check its "
                   "time service (chrony, systemd-timesyncd, ntpd)",
                   away, clock->compared);
+    } else if (clock->is_disputed) {
+        log_warning(node->log, "clock_disputed",
+                    "no majority agrees with this node's clock (%" PRIu32
+                    " compared): it rejects client requests until one does. Check the time service "
+                    "on all nodes, or start another node",
+                    clock->compared);
     } else {
         log_info(node->log, "clock_right",
                  "this node's clock agrees with the other nodes' again: it accepts requests");
@@ -135,12 +146,17 @@ void clock_watch_judge(struct node *node)
     struct gossip_clock clock = gossip_clock(node->gossiper.gossip);
     char away[48];
     offset_text(clock.offset_ms, away, sizeof away);
-    if (clock.is_wrong != watch->is_wrong) {
+    if ((clock.is_wrong || clock.is_disputed) != watch->is_wrong ||
+        (watch->is_wrong && clock.is_disputed != watch->is_disputed)) {
         wrong_changed(node, &clock, away);
-    } else if (clock.agrees != watch->agrees) {
+    } else if (clock.agrees != watch->agrees || clock.is_confirmed != watch->is_confirmed ||
+               (watch->is_wrong && clock.knows_time != watch->knows_time)) {
         core_tell(node, &clock, away);
     }
     watch->agrees = clock.agrees;
+    watch->is_confirmed = clock.is_confirmed;
+    watch->is_disputed = clock.is_disputed;
+    watch->knows_time = clock.knows_time;
     if (away_has_changed(node, clock.offset_ms)) {
         away_changed(node, &clock, away);
     }
@@ -149,7 +165,7 @@ void clock_watch_judge(struct node *node)
 
 uint64_t clock_watch_unix_ms(const struct node *node)
 {
-    if (!node->clock_watch.is_wrong) {
+    if (!node->clock_watch.is_wrong || node->clock_watch.is_disputed) {
         return node->turn.unix_ms;
     }
     return node->turn.unix_ms - (uint64_t)gossip_clock(node->gossiper.gossip).offset_ms;
@@ -158,6 +174,7 @@ uint64_t clock_watch_unix_ms(const struct node *node)
 json_t *clock_watch_report(const struct node *node)
 {
     struct gossip_clock clock = gossip_clock(node->gossiper.gossip);
-    return json_pack("{s:I, s:I, s:b}", "offset_ms", (json_int_t)clock.offset_ms, "compared",
-                     (json_int_t)clock.compared, "wrong", clock.is_wrong);
+    return json_pack("{s:I, s:I, s:b, s:b}", "offset_ms", (json_int_t)clock.offset_ms, "compared",
+                     (json_int_t)clock.compared, "wrong", clock.is_wrong, "confirmed",
+                     clock.is_confirmed);
 }

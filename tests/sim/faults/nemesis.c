@@ -29,7 +29,8 @@
     X(WIPE, 250, 5)                                                                                \
     X(CLIENT_CLOCK, 600, 20)                                                                       \
     X(FORGERY, 600, 15)                                                                            \
-    X(CLOCK_DRIFTS, 300, 4)
+    X(CLOCK_DRIFTS, 300, 4)                                                                        \
+    X(WRONG_START, 500, 10)
 
 enum fault {
 #define X(name, permille, weight) FAULT_##name,
@@ -68,6 +69,8 @@ static const char *const fault_names[FAULT_COUNT] = {
 #define CLIENT_JUMP_MAX_MS (2u * 3600u * 1000u)
 #define CLOCK_LEAP_MAX_MS 300000u
 #define CLOCK_LEAP_PERMILLE 200u
+#define WRONG_START_MAX_MS (48u * 3600u * 1000u)
+#define WRONG_START_MEAN_US 8000000u
 /* A minute takes it past what makes a clock wrong. */
 #define CLOCK_DRIFT_MAX_PPM 200000u
 
@@ -406,15 +409,57 @@ static void clocks_are_wild(struct nemesis *nemesis)
     nemesis->world->model->has_wild_clocks = true;
 }
 
+/* Whether no other clock could confirm this one, and the host cannot do so itself. */
+static bool stands_alone(const struct world *world, const struct host *host, int64_t off_ms)
+{
+    for (uint16_t i = 0; i < world->plan.node_count; i++) {
+        if (i != host->index &&
+            llabs(off_ms - host_clock_off_ms(world->hosts[i])) < HOST_CLOCK_FAR_MS) {
+            return false;
+        }
+    }
+    return world->plan.node_count > 1 && !world->plan.has_ring &&
+           llabs(off_ms) >= HOST_CLOCK_FAR_MS;
+}
+
 static void fault_clock_jumps(struct nemesis *nemesis)
 {
     bool is_leap = random_chance(&nemesis->random, CLOCK_LEAP_PERMILLE);
     struct host *host = random_host(nemesis);
-    if (is_leap) {
+    const int64_t off_ms = off_by_up_to(nemesis, is_leap ? CLOCK_LEAP_MAX_MS : CLOCK_JUMP_MAX_MS);
+    if (is_leap && !stands_alone(nemesis->world, host, off_ms)) {
         clocks_are_wild(nemesis);
     }
-    host_clock_set(host, off_by_up_to(nemesis, is_leap ? CLOCK_LEAP_MAX_MS : CLOCK_JUMP_MAX_MS),
-                   host->drift_ppm);
+    host_clock_set(host, off_ms, host->drift_ppm);
+}
+
+static void clock_is_corrected(void *context, uint64_t weather)
+{
+    struct host *host = context;
+    if (host->world->nemesis->weather == weather) {
+        host_clock_set(host, 0, 0);
+    }
+}
+
+/* A host comes back with a wrong clock, half of the time after an outage of all. The checks allow
+ * nothing for it. */
+static void fault_wrong_start(struct nemesis *nemesis)
+{
+    struct host *host = random_host(nemesis);
+    const int64_t off_ms = off_by_up_to(nemesis, WRONG_START_MAX_MS);
+    if (!stands_alone(nemesis->world, host, off_ms)) {
+        return;
+    }
+    if (random_chance(&nemesis->random, 500)) {
+        fault_crash_all(nemesis);
+    } else if (host->state != HOST_DOWN) {
+        host_crash(host, false);
+        nemesis_host_fell(nemesis, host->index);
+    }
+    host_clock_set(host, off_ms, 0);
+    schedule_after(&nemesis->world->schedule,
+                   DOWN_MEAN_US + random_exponential(&nemesis->random, WRONG_START_MEAN_US),
+                   clock_is_corrected, host, nemesis->weather);
 }
 
 static void fault_clock_drifts(struct nemesis *nemesis)
@@ -561,6 +606,9 @@ static void strike(struct nemesis *nemesis, enum fault fault)
         break;
     case FAULT_FORGERY:
         fault_forgery(nemesis);
+        break;
+    case FAULT_WRONG_START:
+        fault_wrong_start(nemesis);
         break;
     case FAULT_CLOCK_DRIFTS:
         fault_clock_drifts(nemesis);

@@ -76,7 +76,8 @@ struct host_link {
     uint16_t node;     /* the peer; NODE_NONE for a client */
     uint16_t keyspace; /* a client's */
     bool is_outgoing;
-    bool is_ready; /* the handshake is done */
+    bool is_ready;   /* the handshake is done */
+    bool lacks_time; /* a client's last WELCOME did */
     struct intake_asker asker;
     struct id poller; /* the user of its last SYNC */
 };
@@ -127,6 +128,10 @@ struct host {
     int64_t drift_ppm;
     uint64_t clock_set_us;
     bool clock_agrees;
+    bool is_clock_confirmed;
+    bool knows_time;
+    bool keeps_confirmed_clock; /* over a reload, if it is still so far off: */
+    int64_t confirmed_off_ms;
     bool is_clock_wrong; /* the others' clocks say so */
     uint64_t monotonic_offset_ms;
 
@@ -317,7 +322,17 @@ bool host_link_is_of_peer(struct host *host, uint64_t connection);
 void host_link_input(struct host *host, const struct input *input);
 void host_frame_send(struct host *host, uint64_t connection, uint64_t request_id,
                      const struct message *message);
+/* Welcomes the clients again that were told no time. */
+void host_links_time_push(struct host *host);
+
 /* host_clock.c */
+/* No clock that is this far from all others may be confirmed: they jump by CLOCK_WRONG_MS, and each
+ * can confirm one that is as much further off. */
+#define HOST_CLOCK_FAR_MS (6 * CLOCK_WRONG_MS)
+/* A frame that leaves must not carry the time of such a clock. */
+void host_clock_check_frame(const struct host *host, const struct message *message, uint64_t clock);
+/* From the true time. */
+int64_t host_clock_off_ms(const struct host *host);
 void host_clock_set(struct host *host, int64_t skew_ms, int64_t drift_ppm);
 /* Tells gossip the wall clock's time. */
 void host_clock_tell(struct host *host);

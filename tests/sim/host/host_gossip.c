@@ -76,10 +76,16 @@ void host_gossip_start(struct host *host)
     config.hosts_count = hosts_count;
     config.random_seed = random_next(&host->random);
     config.incarnation = host_unix_ms(host);
+    config.clock_quorum = core_clock_quorum(host->core);
+    config.was_clock_confirmed = host->keeps_confirmed_clock;
+    config.confirmed_base_ms = (int64_t)(host_unix_ms(host) - host_monotonic_ms(host)) -
+                               host_clock_off_ms(host) + host->confirmed_off_ms;
+    host->keeps_confirmed_clock = false;
     enum columba_error error =
         gossip_create(&host->gossip_memory.memory, &config, host_monotonic_ms(host), &host->gossip);
     COLUMBA_ASSERT(error == COLUMBA_OK);
     memset(host->is_peer_alive, 0, sizeof host->is_peer_alive);
+    host_clock_tell(host);
     drain(host);
 }
 

@@ -106,6 +106,7 @@ void host_start(struct host *host)
     host_intake_start(host);
     host->state = HOST_UP;
     host->clock_agrees = host->is_clock_wrong = false;
+    host->is_clock_confirmed = host->knows_time = !config.compares_clocks;
     host->timer_at_us = UINT64_MAX;
     network_up(host->world->network, host->index);
     trace_note(&host->world->trace, "host %u starts, life %llu", host->index,
@@ -143,6 +144,8 @@ void host_warm_state_drop(struct host *host)
 
 void host_reload(struct host *host)
 {
+    host->keeps_confirmed_clock = host->is_clock_confirmed;
+    host->confirmed_off_ms = host_clock_off_ms(host);
     scrubs_host_close(host);
     host->warm =
         (host->index + host->disk->start_count) % 4 == 0 ? NULL : warm_state_take(host->core);

@@ -166,7 +166,9 @@ void host_frame_send(struct host *host, uint64_t connection, uint64_t request_id
     size_t size = FRAME_HEADER_BYTES + encoding.payload_bytes;
     uint8_t *bytes = malloc(size);
     COLUMBA_ASSERT(bytes != NULL);
-    codec_encode(&encoding, request_id, core_clock(host->core), bytes);
+    const uint64_t clock = core_clock(host->core);
+    host_clock_check_frame(host, message, clock);
+    codec_encode(&encoding, request_id, clock, bytes);
     network_send(host->world->network, connection, host->index, slice_of(bytes, size));
     free(bytes);
 }
@@ -210,8 +212,9 @@ static const struct topology *topology_of(const struct host *host)
     return rings_of(host) == NULL ? host->world->topology : rings_of(host);
 }
 
-static void welcome_send(struct host *host, const struct host_link *link, uint64_t request_id)
+static void welcome_send(struct host *host, struct host_link *link, uint64_t request_id)
 {
+    link->lacks_time = !gossip_clock(host->gossip).knows_time;
     const struct topology *topology = topology_of(host);
     const struct topology_keyspace *keyspace =
         topology_keyspace_by_number(topology, link->keyspace);
@@ -231,6 +234,7 @@ static void welcome_send(struct host *host, const struct host_link *link, uint64
         .host_id = host->world->topology->nodes[host->index].host_id,
         .cluster_name = topology->cluster_name,
         .software = slice_of_text("columba-sim"),
+        .features = link->lacks_time ? WELCOME_LACKS_TIME : 0,
         .unix_ms = host_told_unix_ms(host),
         .topology_version = topology->version,
         .nodes = nodes,
@@ -246,6 +250,15 @@ static void welcome_send(struct host *host, const struct host_link *link, uint64
         .accepts_loss = host->disk->identity.accepts_loss,
     };
     host_frame_send(host, link->connection, request_id, &welcome);
+}
+
+void host_links_time_push(struct host *host)
+{
+    for (uint32_t i = 0; i < host->link_count; i++) {
+        if (host->links[i].lacks_time && host->links[i].node == NODE_NONE) {
+            welcome_send(host, &host->links[i], 0);
+        }
+    }
 }
 
 /* Frames in. */

@@ -70,7 +70,8 @@ struct message wide_question_ask(const struct wide_history *history, struct wide
                                       : columns_of(question->row, question->write,
                                                    question->columns, sizeof question->columns),
                        .removal = is_removal ? WIDE_REMOVES_ROW : WIDE_REMOVES_NOTHING,
-                       .stamp = history->writes[question->write].stamp}};
+                       .stamp = history->writes[question->write].stamp,
+                       .reports_loss = question->reports_loss}};
 }
 
 static void known_raise(struct wide_history *history, uint8_t row, uint64_t stamp)
@@ -91,6 +92,27 @@ void wide_history_acknowledged(struct wide_history *history, const struct wide_q
     if (!history->writes[question->write].is_removal && has_greatest(question->row)) {
         greatest_raise(history, question->row, question->write);
     }
+}
+
+const char *wide_history_loss(const struct wide_history *history,
+                              const struct wide_question *question, uint64_t newer_stamp)
+{
+    const uint64_t stamp = history->writes[question->write].stamp;
+    bool is_removed_anyway = false;
+    bool is_written = false;
+    for (uint32_t i = 1; i <= history->write_count; i++) {
+        if (history->writes[i].row == question->row && history->writes[i].stamp > stamp) {
+            is_removed_anyway = is_removed_anyway || history->writes[i].is_removal;
+            is_written = is_written || history->writes[i].stamp == newer_stamp;
+        }
+    }
+    if (newer_stamp != 0) {
+        return is_written ? NULL : "a write is said to lose to a timestamp that none has";
+    }
+    const bool may_hold = history->writes[question->write].is_removal && is_removed_anyway;
+    return question->reports_loss && !may_hold && question->known.stamp[question->row] > stamp
+               ? "a write has lost to one that was acknowledged before, and is not told so"
+               : NULL;
 }
 
 void wide_history_refused(struct wide_history *history, const struct wide_question *question)

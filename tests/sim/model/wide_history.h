@@ -4,6 +4,7 @@
  *
  *   - a row shows what some write put there, whole, and never what was refused for certain;
  *   - it never goes back behind what was acknowledged, or shown, before it was asked for;
+ *   - a write that loses to such a one is told so, if it asks for that;
  *   - a scan shows every row in its range, in order, unless a removal may have taken it.
  *
  * Each put writes its number by LAST as `a` and `b`, which so are always alike, and to every other
@@ -42,6 +43,7 @@ struct wide_question {
     uint8_t row;    /* … or where it begins */
     uint8_t end;    /* the first row behind it */
     bool backwards;
+    bool reports_loss; /* of a write */
     uint32_t limit;
     uint32_t consistency;
     struct wide_known known; /* as it was asked */
@@ -57,6 +59,9 @@ struct wide_question wide_question_write(struct wide_history *history, uint8_t r
 struct message wide_question_ask(const struct wide_history *history, struct wide_question *question,
                                  const struct id *partition);
 void wide_history_acknowledged(struct wide_history *history, const struct wide_question *question);
+/* Of a write that met its level, and was told this timestamp, or 0. NULL, or what is wrong. */
+const char *wide_history_loss(const struct wide_history *history,
+                              const struct wide_question *question, uint64_t newer_stamp);
 /* For certain: no attempt of it can have been stored. */
 void wide_history_refused(struct wide_history *history, const struct wide_question *question);
 /* NULL, or what is wrong with the page. */

@@ -392,8 +392,8 @@ bool agent_knows_time(struct agent *agent)
     return client_time_is_known(agent->client);
 }
 
-/* Whatever the device's own clock says, it keeps to the nodes' time. That of a node whose clock
- * leapt may be the only one it heard. */
+/* Whatever the device's own clock says, it keeps to the nodes' time. That is wrong only where
+ * a majority has confirmed a wrong one. */
 static void check_time(const struct agent *agent, uint64_t id_ms)
 {
     uint64_t true_ms = UNIX_EPOCH_MS + world_now_us(agent->world) / MICROSECONDS_PER_MS;

@@ -84,11 +84,11 @@ static bool is_needlessly_unavailable(const struct world *world, const struct me
 }
 
 /* A conflict is told as soon as a quorum cannot be reached any more; a replica that has not
- * answered yet may have taken the body all the same. */
+ * answered yet may have taken the body all the same. A put that loses in part is merged. */
 static bool is_needlessly_unknown(const struct call *call, const struct message *answer)
 {
     return answer->status.outcome_unknown && answer->status.error != ERR_ID_CONFLICT &&
-           !call->may_have_rival;
+           answer->status.newer_stamp == 0 && !call->may_have_rival;
 }
 
 static void check_call(struct world *world, const struct call *call, const struct message *answer)

@@ -125,7 +125,7 @@ static enum over message_over(const struct club *club, const struct club_message
     return is_over_by_older(club, message, at_ms) ? OVER_PERHAPS : OVER_NOT;
 }
 
-/* A node whose clock is far ahead stands aside, unless it has heard no majority against it. What it
+/* A node whose clock is far ahead stands aside, unless a majority has confirmed that clock. What it
  * takes then counts as sent at its time (docs/internals/design/clocks.md). */
 static bool is_stamped_after(const struct club *club, const struct club_message *message,
                              const struct span *span)

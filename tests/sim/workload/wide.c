@@ -89,7 +89,13 @@ static bool write_take(struct player *player, const struct message *answer)
 {
     struct wide_history *history = &player->players->history;
     bool is_told = answer != NULL && answer->type == MESSAGE_STATUS;
-    if (is_told && answer->status.error == COLUMBA_OK) {
+    if (is_told && (answer->status.error == COLUMBA_OK || answer->status.newer_stamp != 0)) {
+        const char *problem =
+            wide_history_loss(history, &player->question, answer->status.newer_stamp);
+        if (problem != NULL) {
+            findings_add(&player->players->world->findings, "%s (row %u)", problem,
+                         player->question.row);
+        }
         wide_history_acknowledged(history, &player->question);
         return true;
     }
@@ -134,7 +140,10 @@ static struct wide_question question_make(struct wide_players *players)
     uint64_t drawn = random_under(random, 10);
     if (drawn < 6) {
         uint64_t unix_ms = caller_unix_ms(&players->caller) - random_under(random, EARLY_MAX_MS);
-        return wide_question_write(&players->history, row, drawn < 2, unix_ms);
+        struct wide_question write =
+            wide_question_write(&players->history, row, drawn < 2, unix_ms);
+        write.reports_loss = write.write % 4 != 0;
+        return write;
     }
     return (struct wide_question){
         .row = row,

@@ -102,6 +102,90 @@ static void no_clock_gives_way_that_has_as_much_for_it(void **state)
     assert_false(is_wrong_beside(&started, &old));
 }
 
+static struct gossip_clocks started_with(uint32_t quorum, int64_t off_ms)
+{
+    struct gossip_clocks clocks = {.quorum = quorum};
+    gossip_clocks_wall(&clocks, NOW_MS, (uint64_t)((int64_t)TRUE_UNIX_MS + off_ms));
+    gossip_clocks_judge(&clocks, NOW_MS);
+    return clocks;
+}
+
+static bool is_confirmed_after(struct gossip_clocks *clocks, unsigned number, int64_t off_ms)
+{
+    hear(clocks, number, off_ms);
+    gossip_clocks_judge(clocks, NOW_MS);
+    return gossip_clocks_are_confirmed(clocks);
+}
+
+static void a_clock_is_confirmed_by_its_quorum_and_no_fewer(void **state)
+{
+    (void)state;
+    for (uint32_t quorum = 1; quorum <= 40; quorum++) {
+        struct gossip_clocks clocks = started_with(quorum, CLOCK_WRONG_MS);
+        unsigned agreeing = 1;
+        for (; !gossip_clocks_are_confirmed(&clocks); agreeing++) {
+            assert_false(gossip_clocks_know_time(&clocks) || gossip_clocks_are_disputed(&clocks));
+            assert_int_equal(gossip_clocks_told(&clocks, NOW_MS) & GOSSIP_CLOCK_CONFIRMED, 0);
+            is_confirmed_after(&clocks, agreeing, 0);
+        }
+        assert_int_equal(agreeing,
+                         quorum <= GOSSIP_CLOCKS_MAX / 2 ? quorum : GOSSIP_CLOCKS_MAX / 2 + 1);
+    }
+}
+
+static void two_that_disagree_wait_for_a_third(void **state)
+{
+    (void)state;
+    struct gossip_clocks right = started_with(2, 0), fast = started_with(2, HOUR_MS);
+    assert_false(is_confirmed_after(&right, 0, HOUR_MS) || is_confirmed_after(&fast, 0, 0));
+    assert_true(gossip_clocks_are_disputed(&right) && gossip_clocks_are_disputed(&fast));
+    assert_true(is_confirmed_after(&right, 1, 0));
+    assert_false(is_confirmed_after(&fast, 1, 0));
+    assert_false(gossip_clocks_know_time(&fast));
+    assert_true(is_wrong_beside(&fast, &right));
+    assert_true(gossip_clocks_know_time(&fast));
+    assert_int_equal(gossip_clocks_confirmed_base_ms(&fast), right.base_ms);
+}
+
+static void a_confirmed_clock_confirms_a_close_one(void **state)
+{
+    (void)state;
+    const struct gossip_clocks old = CLOCKS(0, 0);
+    for (int64_t over_ms = 0; over_ms <= 1; over_ms++) {
+        struct gossip_clocks started = started_with(9, CLOCK_WRONG_MS / 2 + over_ms);
+        assert_false(is_wrong_beside(&started, &old));
+        assert_int_equal(gossip_clocks_are_confirmed(&started), over_ms == 0);
+    }
+}
+
+static void a_clock_stays_confirmed_in_silence_until_it_is_set(void **state)
+{
+    (void)state;
+    struct gossip_clocks clocks = started_with(2, 0);
+    assert_true(is_confirmed_after(&clocks, 0, 0));
+    const int64_t base_ms = clocks.base_ms;
+    gossip_clocks_judge(&clocks, NOW_MS + HOUR_MS);
+    assert_true(clocks.count == 0 && gossip_clocks_are_confirmed(&clocks));
+    gossip_clocks_wall(&clocks, NOW_MS + HOUR_MS, TRUE_UNIX_MS);
+    gossip_clocks_judge(&clocks, NOW_MS + HOUR_MS);
+    assert_false(gossip_clocks_know_time(&clocks));
+    assert_int_equal(gossip_clocks_confirmed_base_ms(&clocks), base_ms);
+}
+
+static void a_slow_link_confirms_a_right_clock_and_no_wrong_one(void **state)
+{
+    (void)state;
+    const struct id id = host(0);
+    for (int64_t off_ms = 0; off_ms <= HOUR_MS; off_ms += HOUR_MS) {
+        struct gossip_clocks clocks = started_with(2, off_ms);
+        assert_true(gossip_clocks_hear(&clocks, &id, NOW_MS - GOSSIP_CLOCK_SLOW_ROUND_MAX_MS,
+                                       NOW_MS, TRUE_UNIX_MS - 10));
+        gossip_clocks_judge(&clocks, NOW_MS);
+        assert_int_equal(gossip_clocks_are_confirmed(&clocks), off_ms == 0);
+        assert_int_equal(gossip_clocks_offset_ms(&clocks) == 0, off_ms == 0);
+    }
+}
+
 static void half_against_half_stands_nobody_aside(void **state)
 {
     (void)state;
@@ -245,6 +329,11 @@ int main(void)
         cmocka_unit_test(two_nodes_only_see_that_they_are_apart),
         cmocka_unit_test(a_clock_that_starts_gives_way_to_one_that_is_confirmed),
         cmocka_unit_test(no_clock_gives_way_that_has_as_much_for_it),
+        cmocka_unit_test(a_clock_is_confirmed_by_its_quorum_and_no_fewer),
+        cmocka_unit_test(two_that_disagree_wait_for_a_third),
+        cmocka_unit_test(a_confirmed_clock_confirms_a_close_one),
+        cmocka_unit_test(a_clock_stays_confirmed_in_silence_until_it_is_set),
+        cmocka_unit_test(a_slow_link_confirms_a_right_clock_and_no_wrong_one),
         cmocka_unit_test(half_against_half_stands_nobody_aside),
         cmocka_unit_test(the_limit_is_what_it_says),
         cmocka_unit_test(a_corrected_clock_is_right_without_a_packet),

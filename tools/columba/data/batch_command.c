@@ -155,7 +155,8 @@ static enum tool_exit batch_write(const struct batch *batch, uint64_t stamp)
         json_object_set_new(object, "done", json_string("batch"));
         tool_print_json(tool, object);
     }
-    if (!is_done && columba_future_error(future)->outcome_unknown) {
+    const struct columba_error_info *error = is_done ? NULL : columba_future_error(future);
+    if (error != NULL && error->outcome_unknown && error->code != COLUMBA_ERROR_TOO_LATE) {
         tool_say(tool,
                  "the batch may have been applied; repeat the command with --stamp %" PRIu64
                  " to make sure without overwriting later writes",

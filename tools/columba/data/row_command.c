@@ -130,7 +130,8 @@ static enum tool_exit row_written(const struct row_tool *row, struct columba_fut
         json_object_set_new(object, "done", json_string(done));
         tool_print_json(row->tool, object);
     }
-    if (!is_done && columba_future_error(future)->outcome_unknown) {
+    const struct columba_error_info *error = is_done ? NULL : columba_future_error(future);
+    if (error != NULL && error->outcome_unknown && error->code != COLUMBA_ERROR_TOO_LATE) {
         tool_say(row->tool,
                  "the write may have been applied; repeat the command with --stamp %" PRIu64
                  " to make sure without overwriting later writes",

@@ -82,7 +82,7 @@ static void rows_check(struct core *core, struct op *op)
             return;
         }
     }
-    wide_store(core, op, &write->partition, write->packed, write->done);
+    wide_store(core, op, &write->partition, write->packed, write->reports_loss, write->done);
 }
 
 void guarded_write_start(struct core *core, struct op *op)

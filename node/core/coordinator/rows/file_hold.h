@@ -15,6 +15,7 @@ struct guarded_write {
     struct id user; /* zero: a service */
     struct id partition;
     struct slice packed;
+    bool reports_loss; /* as for wide_store */
     op_next *done;
 
     struct packed_reader unchecked;

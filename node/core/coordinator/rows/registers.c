@@ -7,6 +7,7 @@
 #include "node/core/coordinator/peer_answer.h"
 #include "node/core/coordinator/register_state.h"
 #include "node/core/machine/answer.h"
+#include "node/core/machine/clock.h"
 #include "node/core/machine/mail.h"
 #include "node/core/machine/partition.h"
 #include "node/core/machine/doubts.h"
@@ -230,7 +231,7 @@ static void round_ask(struct core *core, struct round *round, enum ballot_step s
 static void round_prepare(struct core *core, struct round *round)
 {
     COLUMBA_ASSERT(round->promised < BALLOT_END); /* peer_vote_check */
-    uint64_t number = core->clock_is_wrong ? 0 : hlc_next(&core->hlc, core->unix_ms);
+    uint64_t number = clock_may_stamp(core) ? hlc_next(&core->hlc, core->unix_ms) : 0;
     number = number > round->promised ? number : round->promised + 1;
     round->accepted = 0;
     round->state = slice_of(NULL, 0);
@@ -266,6 +267,15 @@ static void round_again(struct core *core, struct round *round)
 
 /* ---- what a quorum says ---- */
 
+static void history_tell(const struct register_wish *wish, const struct register_state *state)
+{
+    if (wish->history != NULL) {
+        wish->history->count = state->operation_count;
+        memcpy(wish->history->operations, state->operations,
+               state->operation_count * sizeof(state->operations[0]));
+    }
+}
+
 /* One after the other. False: no memory. */
 static bool wishes_apply(struct round *round, struct register_state *state)
 {
@@ -275,10 +285,12 @@ static bool wishes_apply(struct round *round, struct register_state *state)
         struct register_wish *wish = container_of(link, struct register_wish, link);
         if (wish->is_read) {
             wish->told = register_state_tell(state);
+            history_tell(wish, state);
             continue;
         }
         uint64_t before = state->revision;
         wish->told = register_state_change(state, &wish->change);
+        history_tell(wish, state);
         /* It is told to others too, who may be there for longer than this one. */
         if (state->revision != before && !op_keep(op, state->value, &state->value)) {
             return false;
@@ -325,7 +337,9 @@ static void round_read(struct core *core, struct round *round)
     COLUMBA_ASSERT(is_state); /* peer_vote_check */
     list_for_each(link, &round->wishes)
     {
-        container_of(link, struct register_wish, link)->told = register_state_tell(&state);
+        struct register_wish *wish = container_of(link, struct register_wish, link);
+        wish->told = register_state_tell(&state);
+        history_tell(wish, &state);
     }
     wishes_answer(core, &round->wishes);
     round_end(core, round);

@@ -26,6 +26,7 @@
 #ifndef COLUMBA_NODE_CORE_COORDINATOR_REGISTERS_H
 #define COLUMBA_NODE_CORE_COORDINATOR_REGISTERS_H
 
+#include "node/core/coordinator/register_state.h"
 #include "node/core/machine/op.h"
 
 /* More want the same register than could be told in time. */
@@ -36,6 +37,12 @@ _Static_assert((REGISTER_BUCKETS & (REGISTER_BUCKETS - 1)) == 0, "a mask finds t
 
 struct registers {
     struct list buckets[REGISTER_BUCKETS]; /* rounds under way, one for a register */
+};
+
+/* The ids of a register's newest changes, as in its state. */
+struct register_history {
+    uint32_t count;
+    uint64_t operations[REGISTER_OPERATIONS_MAX];
 };
 
 /* What an operation wants of a register: in op->request. */
@@ -50,6 +57,7 @@ struct register_wish {
     bool is_lost; /* it was proposed, and nobody can tell any more what became of it */
     struct message_register_change change;
     struct message_register_state told;
+    struct register_history *history; /* filled along with `told`, unless NULL */
     /* In place of the answer: it is called with op->status, on OK with `told`, whose value goes
      * with the step, and the operation goes on. */
     op_next *done;

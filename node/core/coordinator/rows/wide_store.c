@@ -19,6 +19,7 @@ struct storing {
     struct packed_row row; /* that is being purged */
     struct latch_claim latch;
     uint32_t attempts;
+    bool reports_loss;
     bool may_be_stored; /* by an earlier attempt */
     /* The caller's. */
     void *request;
@@ -90,7 +91,8 @@ static void replicas_write(struct core *core, struct op *op, bool is_repair, op_
     const struct storing *storing = op->request;
     const struct partition partition =
         partition_of(&core->cluster, PARTITION_WIDE, &storing->partition);
-    const struct message_write write = {.packed = storing->packed, .is_repair = is_repair};
+    const struct message_write write = {
+        .packed = storing->packed, .is_repair = is_repair, .reports_loss = storing->reports_loss};
     write_start(core, op, &partition, &write, level_for_writing(core, op, &storing->partition),
                 done);
 }
@@ -126,8 +128,27 @@ static void attempt_begin(struct core *core, struct op *op)
     replicas_write(core, op, false, attempt_done);
 }
 
+struct message_status wide_loss_status(struct core *core, uint64_t newer_stamp)
+{
+    COLUMBA_ASSERT(newer_stamp != 0);
+    if (hlc_unix_ms(newer_stamp) >= core->unix_ms + CLOCK_AHEAD_MAX_MS) {
+        return (struct message_status){
+            .error = ERR_CLOCK_AHEAD,
+            .text = slice_of_text(
+                "the row has a timestamp in the future: it cannot be overwritten until then")};
+    }
+    core->counters.calls_overtaken++;
+    return (struct message_status){
+        .error = ERR_TOO_LATE,
+        .text =
+            slice_of_text("the row has a later timestamp than this write, so it keeps what that "
+                          "covers: repeat the write with a new timestamp if it still holds"),
+        .moved_to_ms = hlc_unix_ms(clock_stamp_above(core, newer_stamp)) + 1,
+        .newer_stamp = newer_stamp};
+}
+
 void wide_store(struct core *core, struct op *op, const struct id *partition, struct slice packed,
-                op_next *done)
+                bool reports_loss, op_next *done)
 {
     COLUMBA_ASSERT(packed.size > 0 && done != NULL);
     struct storing *storing = op_allocate(op, sizeof(*storing));
@@ -136,8 +157,11 @@ void wide_store(struct core *core, struct op *op, const struct id *partition, st
         done(core, op);
         return;
     }
-    *storing = (struct storing){
-        .partition = *partition, .packed = packed, .request = op->request, .done = done};
+    *storing = (struct storing){.partition = *partition,
+                                .packed = packed,
+                                .reports_loss = reports_loss,
+                                .request = op->request,
+                                .done = done};
     op->request = storing;
     attempt_begin(core, op);
 }

@@ -16,7 +16,8 @@ struct row_write {
     struct guarded_write write; /* its `done` is set by row_write_start */
     uint64_t stamp;
     uint64_t naming_mark; /* partition_naming.h */
-    op_next *done;        /* with op->status */
+    bool is_one_cell;
+    op_next *done; /* with op->status */
 
     struct slice original; /* write.packed, in generation 0 */
     uint32_t attempts;

@@ -103,7 +103,7 @@ static void step_begin(struct core *core, struct op *op, struct erase_request *r
 {
     const struct erasure *order = &request->order;
     op->request = request;
-    if (core->clock_is_wrong) {
+    if (!clock_may_stamp(core)) {
         erase_op_end(core, op, &request->hide.sweep, ERR_CLOCK_WRONG);
     } else if (request->step == ERASE_READING) {
         erasure_head_read(core, op, erasure_is_valid(order) ? order : NULL, head_received);

@@ -9,6 +9,7 @@
 #include "base/hlc.h"
 #include "base/random.h"
 #include "client_world.h"
+#include "proto/request.h"
 
 static struct world world;
 static struct id conversation = {{7}};
@@ -316,6 +317,45 @@ static void the_median_counts_and_the_device_breaks_a_tie(void **state)
     assert_true(nodes_clock_is_due(&clock));
 }
 
+static void greeting_lacks_time(struct world *at, unsigned node)
+{
+    at->nodes[node].clock_ms = 86400000;
+    at->nodes[node].greeting = world_welcome(at, node);
+    at->nodes[node].greeting.welcome.features = WELCOME_LACKS_TIME;
+}
+
+static void a_time_that_is_not_confirmed_is_taken_from_another_node(void **state)
+{
+    (void)state;
+    static struct world own;
+    world_start(&own, 3, 1);
+    greeting_lacks_time(&own, 0);
+    assert_int_equal(world_reach(&own, NULL), COLUMBA_OK);
+    assert_int_equal(client_unix_ms(own.client), world_unix_ms(&own, 1));
+    world_end(&own);
+}
+
+static void without_a_confirmed_time_no_write_leaves(void **state)
+{
+    (void)state;
+    static struct world own;
+    world_start(&own, 1, 1);
+    greeting_lacks_time(&own, 0);
+    for (uint32_t type = 0; type <= UINT8_MAX; type++) {
+        const struct request_kind *kind = request_kind_of(type);
+        struct client_request request = {.message.type = type, .node = CLIENT_NODE_ANY};
+        if (kind != NULL && kind->repeat != REQUEST_REPEAT_READS) {
+            assert_int_equal(world_do(&own, &request), ERR_UNAVAILABLE);
+        }
+    }
+    assert_int_equal(world_reach(&own, NULL), ERR_UNAVAILABLE);
+    assert_int_equal(own.asked_count, 0);
+    const struct message confirmed = world_welcome(&own, 0);
+    client_received(own.client, 0, 0, 0, &confirmed);
+    assert_int_equal(world_reach(&own, NULL), COLUMBA_OK);
+    world_end(&own);
+}
+
 static void the_stamp_of_a_node_that_says_its_clock_is_wrong_is_no_vote(void **state)
 {
     (void)state;
@@ -541,6 +581,8 @@ int main(void)
         cmocka_unit_test(stamps_follow_what_is_heard),
         cmocka_unit_test(clients_with_other_seeds_make_other_ids),
         cmocka_unit_test(the_median_counts_and_the_device_breaks_a_tie),
+        cmocka_unit_test(a_time_that_is_not_confirmed_is_taken_from_another_node),
+        cmocka_unit_test(without_a_confirmed_time_no_write_leaves),
         cmocka_unit_test(the_stamp_of_a_node_that_says_its_clock_is_wrong_is_no_vote),
         cmocka_unit_test(a_node_has_its_vote_again_when_it_serves_again),
         cmocka_unit_test(a_stamp_that_is_no_time_is_no_vote),

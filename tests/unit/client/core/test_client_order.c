@@ -66,6 +66,105 @@ static struct client_request retention_request(uint32_t retention_s)
     return request;
 }
 
+static struct client_request put_request(const char *key)
+{
+    struct client_request request = world_send_request(&conversation);
+    request.may_restamp = true;
+    request.message = (struct message){.type = MESSAGE_WIDE_WRITE,
+                                       .wide_write = {.key = slice_of_text(key),
+                                                      .stamp = client_write_stamp(world.client),
+                                                      .reports_loss = true}};
+    return request;
+}
+
+/* To a timestamp so far from the present. */
+static struct message_status loss_to(int64_t off_ms)
+{
+    const uint64_t now_ms = client_unix_ms(world.client);
+    const uint64_t newer_ms = (uint64_t)((int64_t)now_ms + off_ms);
+    return (struct message_status){.error = ERR_TOO_LATE,
+                                   .outcome_unknown = true,
+                                   .newer_stamp = hlc_of_unix_ms(newer_ms),
+                                   .moved_to_ms = (off_ms > 0 ? newer_ms : now_ms) + 1};
+}
+
+static void a_put_that_loses_is_stamped_again_and_stays_below_the_next_one(void **state)
+{
+    (void)state;
+    const char *const keys[] = {"a", "b", "a"};
+    struct client_request puts[3];
+    rejection = loss_to(3000);
+    const uint64_t fast = rejection.newer_stamp;
+    for (unsigned i = 0; i < 3; i++) {
+        puts[i] = put_request(keys[i]);
+        client_submit(world.client, &puts[i]);
+    }
+    world_run_until(&world, 3);
+    assert_int_equal(heard_count, 4);
+    assert_int_equal(puts[0].error.code | puts[1].error.code | puts[2].error.code, COLUMBA_OK);
+    assert_true(puts[0].message.wide_write.stamp > fast);
+    assert_false(puts[0].message.wide_write.reports_loss);
+    assert_true(puts[1].message.wide_write.stamp < fast); /* another row: it had not waited */
+    assert_true(heard[3].wide_write.stamp > puts[0].message.wide_write.stamp);
+    assert_true(heard[3].wide_write.reports_loss);
+    assert_true(client_write_stamp(world.client) > heard[3].wide_write.stamp);
+}
+
+static void a_put_whose_timestamp_the_caller_chose_fails(void **state)
+{
+    (void)state;
+    struct client_request put = put_request("a");
+    put.may_restamp = false;
+    rejection = loss_to(3000);
+    assert_int_equal(world_do(&world, &put), ERR_TOO_LATE);
+    assert_true(put.error.outcome_unknown);
+}
+
+static void a_retried_put_overwrites_a_fast_clock_but_no_later_write(void **state)
+{
+    (void)state;
+    for (int64_t off_ms = -100; off_ms <= 100; off_ms += 200) {
+        struct client_request put = put_request("a");
+        const uint64_t stamp = put.message.wide_write.stamp;
+        rejection = (struct message_status){.error = ERR_OUTCOME_UNKNOWN};
+        client_submit(world.client, &put);
+        world_run(&world, 500);
+        rejection = loss_to(off_ms < 0 ? off_ms : 3000);
+        world_run_until(&world, world.completed + 1);
+        assert_int_equal(put.error.code, COLUMBA_OK);
+        assert_int_equal(put.message.wide_write.stamp == stamp, off_ms < 0);
+    }
+}
+
+static void a_conditional_write_is_repeated_under_its_id(void **state)
+{
+    (void)state;
+    struct client_request change = world_send_request(&conversation);
+    change.message = (struct message){.type = MESSAGE_WIDE_CHANGE};
+    rejection.error = ERR_OUTCOME_UNKNOWN;
+    assert_int_equal(world_do(&world, &change), ERR_OUTCOME_UNKNOWN);
+    assert_true(heard_count > 1 && heard[0].wide_change.operation != 0);
+    for (unsigned i = 0; i < heard_count; i++) {
+        assert_int_equal(heard[i].wide_change.operation, heard[0].wide_change.operation);
+        assert_int_equal(heard[i].wide_change.is_repeat, i > 0);
+    }
+}
+
+static void a_conditional_write_is_not_repeated_before_the_upgrade_is_finalized(void **state)
+{
+    (void)state;
+    world_end(&world);
+    world_start(&world, 1, 1);
+    world.nodes[0].answer = answer_note;
+    world.nodes[0].greeting = world_welcome(&world, 0);
+    world.nodes[0].greeting.welcome.protocol = PROTOCOL_OF_FORMAT(CHANGE_ID_SINCE - 1);
+    struct client_request change = world_send_request(&conversation);
+    change.message = (struct message){.type = MESSAGE_WIDE_CHANGE};
+    rejection.error = ERR_OUTCOME_UNKNOWN;
+    assert_int_equal(world_do(&world, &change), ERR_OUTCOME_UNKNOWN);
+    assert_int_equal(heard_count, 1);
+}
+
 static void calls_to_one_target_keep_their_order_and_their_times_through_an_outage(void **state)
 {
     (void)state;
@@ -183,6 +282,11 @@ static void a_full_set_of_leads_drops_the_one_that_the_clock_passes_first(void *
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        ORDER_TEST(a_put_that_loses_is_stamped_again_and_stays_below_the_next_one),
+        ORDER_TEST(a_put_whose_timestamp_the_caller_chose_fails),
+        ORDER_TEST(a_retried_put_overwrites_a_fast_clock_but_no_later_write),
+        ORDER_TEST(a_conditional_write_is_repeated_under_its_id),
+        ORDER_TEST(a_conditional_write_is_not_repeated_before_the_upgrade_is_finalized),
         ORDER_TEST(calls_to_one_target_keep_their_order_and_their_times_through_an_outage),
         ORDER_TEST(an_overtaken_call_is_made_again_and_the_next_one_follows_it),
         ORDER_TEST(an_overtaken_call_neither_pauses_nor_changes_its_node),

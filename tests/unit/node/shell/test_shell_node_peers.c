@@ -283,6 +283,8 @@ static void a_request_is_answered_by_its_node_or_at_once_in_its_place(void **sta
     assert_like(told_of_sending(id), "at 0 UNAVAILABLE: *");
     call_welcome();
 
+    assert_int_equal(node_clock(node), 0); /* the played peer does not gossip */
+    core_step(node->core, &(struct event){.type = EVENT_CLOCK, .clock_judged.is_trusted = true});
     const uint64_t clock = node_clock(node);
     assert_string_equal(told_of_sending(id), "");
     for (uint64_t asked = 0; asked != id;) {

@@ -350,6 +350,40 @@ static void a_node_whose_clock_is_wrong_tells_clients_the_others_time(void **sta
     assert_int_equal(logged(0, "clock_"), 1);
 }
 
+static void two_nodes_that_start_with_different_clocks_wait_for_a_third(void **state)
+{
+    (void)state;
+    const struct message write = {.type = MESSAGE_WIDE_WRITE};
+    stepped_cluster(3, 3, "");
+    stepped.has_errors = true;
+    for (unsigned i = 0; i < 3; i++) {
+        stepped_stop(i);
+    }
+    assert_int_equal(stepped_start(0), COLUMBA_OK);
+    assert_int_equal(welcome_into("").features, WELCOME_LACKS_TIME);
+    stepped.nodes[1].ahead_ms = 86400000;
+    assert_int_equal(stepped_start(1), COLUMBA_OK);
+    stepped_pass(10 * STEPPED_PROBE_MS);
+    assert_int_equal(welcome_into("").features, WELCOME_LACKS_TIME);
+    for (unsigned i = 0; i < 2; i++) {
+        struct shell_client client;
+        shell_client_connect(&client, stepped.nodes[i].port);
+        assert_int_equal(shell_client_ask(&client, &write).status.error, ERR_CLOCK_WRONG);
+        shell_client_close(&client);
+        assert_int_equal(logged(i, "WARN  clock_disputed"), 1);
+    }
+    struct shell_client waiting;
+    struct message pushed;
+    shell_client_connect(&waiting, stepped.nodes[0].port);
+    assert_int_equal(stepped_start(2), COLUMBA_OK);
+    await(0, "info", "{'clock': {'confirmed': true}}");
+    assert_true(shell_client_receive(&waiting, &pushed, NULL));
+    assert_true(pushed.type == MESSAGE_WELCOME && pushed.welcome.features == 0);
+    shell_client_close(&waiting);
+    await(1, "info", "{'clock': {'confirmed': false, 'wrong': true}}");
+    assert_int_equal(welcome_into("").features, 0);
+}
+
 static void clients_are_not_told_that_a_node_moves(void **state)
 {
     (void)state;
@@ -461,6 +495,7 @@ int test_stepped_greetings(void)
         GREETING_TEST(all_that_gossip_has_found_out_is_acted_on_at_once),
         GREETING_TEST(a_sealed_packet_shows_nothing_and_counts_once_and_only_whole),
         GREETING_TEST(a_clock_is_away_beyond_half_a_second_and_near_again_at_a_quarter),
+        GREETING_TEST(two_nodes_that_start_with_different_clocks_wait_for_a_third),
         GREETING_TEST(a_node_whose_clock_is_wrong_tells_clients_the_others_time),
         GREETING_TEST(clients_are_not_told_that_a_node_moves),
         GREETING_TEST(a_node_whose_clock_is_behind_judges_a_new_directory_by_the_others_time),

@@ -71,6 +71,35 @@ static void the_time_is_known_once_the_others_agree_with_it(void **state)
     assert_int_equal(clock_known_ms(n1()), 0);
 }
 
+static void the_confirmed_time_runs_on_while_a_clock_that_was_set_is_not_confirmed(void **state)
+{
+    (void)state;
+    world_begin();
+    const int64_t base_ms = (int64_t)(n1()->unix_ms - n1()->now_ms);
+    struct event judged = {
+        .type = EVENT_CLOCK,
+        .clock_judged = {.is_trusted = true, .lacks_majority = true, .confirmed_base_ms = base_ms}};
+    clocks_jump(3600 * SECOND);
+    stage_tell(world.stage, N1, &judged);
+    assert_int_equal(n1()->unix_ms - n1()->now_ms, base_ms);
+    judged.clock_judged.lacks_majority = false;
+    stage_tell(world.stage, N1, &judged);
+    assert_int_equal(n1()->unix_ms, stage_unix_ms(world.stage));
+}
+
+static void the_time_is_not_known_after_a_start_with_clocks_that_were_set_back(void **state)
+{
+    (void)state;
+    world_begin();
+    done(N1, creating("club", "", "ann ben"));
+    done(N1, sending("club", "ann", "hello"));
+    clocks_jump(-20 * (int64_t)SECOND);
+    world_restart();
+    assert_int_equal(clock_known_ms(n1()), 0);
+    stage_wait(world.stage, CALM_MS);
+    assert_int_not_equal(clock_known_ms(n1()), 0);
+}
+
 static void stamps_come_back_with_a_clock_that_is_put_right(void **state)
 {
     (void)state;
@@ -550,6 +579,8 @@ int test_coordinator_node(void)
         WORLD_TEST(a_clock_settles_anew_after_a_jump_and_after_it_was_wrong),
         WORLD_TEST(the_time_is_not_known_behind_one_that_the_clock_has_stood_by),
         WORLD_TEST(the_time_is_known_once_the_others_agree_with_it),
+        WORLD_TEST(the_confirmed_time_runs_on_while_a_clock_that_was_set_is_not_confirmed),
+        WORLD_TEST(the_time_is_not_known_after_a_start_with_clocks_that_were_set_back),
         WORLD_TEST(stamps_come_back_with_a_clock_that_is_put_right),
         WORLD_TEST(clients_are_told_how_wrong_the_clock_is_as_far_as_there_is_room),
         WORLD_TEST(clients_are_to_wait_for_nodes_that_have_stopped_to_start_again),

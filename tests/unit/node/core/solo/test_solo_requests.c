@@ -156,6 +156,45 @@ static void a_node_without_room_or_the_right_time_takes_no_request(void **state)
         COLUMBA_OK);
 }
 
+/* A bare request of each type is rejected before it is looked at. */
+static void stamping_is_refused(enum columba_error error)
+{
+    const unsigned commits = solo.commits;
+    for (uint32_t type = 0; type <= UINT8_MAX; type++) {
+        const struct request_kind *kind = request_kind_of(type);
+        if (kind != NULL && kind->repeat != REQUEST_REPEAT_READS) {
+            assert_asked(&(struct message){.type = type}, error);
+        }
+    }
+    assert_int_equal(solo.commits, commits);
+    assert_int_equal(core_clock(solo.core), 0);
+}
+
+static void a_node_whose_clock_no_majority_has_confirmed_stamps_nothing(void **state)
+{
+    (void)state;
+    const struct message read = {.type = MESSAGE_HISTORY_READ, .history_read = {CLUB}};
+    samples_make(0);
+    solo.config.compares_clocks = true;
+    solo_start();
+    solo_peer_is(PEER, true);
+    stamping_is_refused(ERR_STARTING);
+    assert_asked(&read, ERR_STARTING);
+
+    struct event judged = {.type = EVENT_CLOCK,
+                           .clock_judged = {.is_trusted = true, .lacks_majority = true}};
+    solo_step(&judged);
+    stamping_is_refused(ERR_STARTING);
+    assert_asked(&read, COLUMBA_OK);
+    solo_peer_is(PEER, false);
+    stamping_is_refused(ERR_UNAVAILABLE);
+
+    judged.clock_judged.lacks_majority = false;
+    solo_step(&judged);
+    assert_true(core_clock(solo.core) > 0);
+    sample_ask(samples, COLUMBA_OK);
+}
+
 static void a_user_does_nothing_in_the_name_or_the_conversation_of_another(void **state)
 {
     (void)state;
@@ -616,6 +655,7 @@ int test_solo_requests(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(a_node_without_room_or_the_right_time_takes_no_request),
+        TEST(a_node_whose_clock_no_majority_has_confirmed_stamps_nothing),
         TEST(a_user_does_nothing_in_the_name_or_the_conversation_of_another),
         TEST(a_request_goes_by_the_levels_of_its_own_keyspace),
         TEST(a_level_that_is_asked_for_counts_but_no_weak_one_in_a_users_act),

@@ -272,6 +272,7 @@ static void who_is_outdone_again_and_again_gives_up(void **state)
     rivals = LOOKS - 1;
     assert_asked(read, COLUMBA_OK);
     assert_int_equal(rivals, 0);
+    revision++; /* the read's fence */
     rivals = LOOKS;
     assert_nothing_was_done(ask(read), "too much contention on the row: nothing was changed");
 }
