@@ -2,7 +2,8 @@
  * Of users who make a conversation of one name, one does: in any order of everything that is under
  * way between three cores, with messages lost and nodes started anew, no other is told that it is
  * made, or is found in it. The same holds for services that name no user. And a block that races
- * with the creation of a named direct conversation holds there.
+ * with the creation of a named direct conversation holds there. An addition that loses a race
+ * with a later removal stays lost, though one replica has taken it.
  *
  *     test_makers [SEED [RACES]]        one race prints what happens in it
  */
@@ -12,8 +13,10 @@
 
 #include <cmocka.h>
 
+#include "base/hlc.h"
 #include "base/id.h"
 #include "base/random.h"
+#include "proto/act.h"
 #include "proto/content.h"
 #include "tests/unit/node/core/support/race_world.h"
 #include "tests/unit/node/core/support/races.h"
@@ -238,11 +241,78 @@ static void a_block_holds_in_a_conversation_that_is_being_created(void **state)
     races_play(block_race_run, 0);
 }
 
+enum removal_call { CALL_OTHER, CALL_REMOVE };
+
+static void removal_answered(void *context, uint64_t number, const struct message *message)
+{
+    struct race *race = context;
+    if (message->type == MESSAGE_MEMBERS) {
+        race->member_count = message->members.row_count;
+    } else {
+        race->errors[number] = message->status.error;
+    }
+}
+
+static const char *removal_race_run(uint64_t seed, FILE *trace, uint64_t *tried)
+{
+    struct race race = {0};
+    random_init(&race.random, seed);
+    struct race_options options = {.fanout_members_max = 100,
+                                   .recent_messages = 1024,
+                                   .compares_nothing = true,
+                                   .answered = removal_answered,
+                                   .context = &race,
+                                   .trace = trace};
+    for (uint16_t i = 0; i < RACE_NODES; i++) {
+        options.handles[i] = i;
+        options.ahead_ms[i] = (int32_t)choose(&race, 100);
+    }
+    race.world = race_world_create(&options);
+    const struct id club = id_of_name(ID_CONVERSATION, slice_of_text("club"));
+    const struct message_member members[] = {
+        {slice_of_text("ann")}, {slice_of_text("ben")}, {slice_of_text("eve")}};
+    race_ask(race.world, 0, CALL_OTHER,
+             &(struct message){.type = MESSAGE_CONVERSATION_CREATE,
+                               .conversation_create = {.name = slice_of_text("club"),
+                                                       .members = members,
+                                                       .member_count = 3}});
+    time_pass(&race, CALM_MS);
+    struct message change = {
+        .type = MESSAGE_MEMBERS_CHANGE,
+        .members_change = {.conversation = club,
+                           .kind = ACT_ADD,
+                           .members = &members[2],
+                           .member_count = 1,
+                           .called = hlc_of_unix_ms(race_unix_ms(race.world))}};
+    race_ask(race.world, 0, CALL_OTHER, &change);
+    change.members_change.kind = ACT_REMOVE;
+    change.members_change.called++;
+    race_ask(race.world, 1, CALL_REMOVE, &change);
+    progress(&race, 2 * STEPS);
+    time_pass(&race, CALM_MS);
+    race_ask(
+        race.world, 2, CALL_OTHER,
+        &(struct message){.type = MESSAGE_MEMBERS_READ,
+                          .members_read = {.conversation = club, .consistency = CONSISTENCY_ALL}});
+    race_settle(race.world);
+    race_world_destroy(race.world);
+    const bool is_removed = race.errors[CALL_REMOVE] == COLUMBA_OK;
+    *tried += is_removed ? 1 : 0;
+    return is_removed && race.member_count != 2 ? "the earlier addition has won" : NULL;
+}
+
+static void an_addition_that_lost_a_race_undoes_no_removal(void **state)
+{
+    (void)state;
+    races_play(removal_race_run, 0);
+}
+
 int main(int argc, char **argv)
 {
     races_choose(argc, argv, 500);
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(one_makes_it),
+        cmocka_unit_test(an_addition_that_lost_a_race_undoes_no_removal),
         cmocka_unit_test(a_block_holds_in_a_conversation_that_is_being_created)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -189,6 +189,44 @@ static void a_change_on_a_minority_loses_to_a_later_answer(void **state)
     }
 }
 
+/* The addition's record and outbox entry, which came back with its rows. */
+static void addition_returns(const char *name)
+{
+    const uint64_t version = hlc_of_unix_ms(solo.unix_ms - 1);
+    const struct id user = user_of(name);
+    const struct id act = act_id_of_version(version);
+    const struct act_record record = {
+        .kind = ACT_ADD, .role = MEMBER_PLAIN, .users = user.bytes, .user_count = 1};
+    uint8_t bytes[64];
+    act_record_encode(&record, bytes);
+    minority_returns(name, COLUMN_MEMBER_NAME, TEXT(name));
+    minority_returns(name, COLUMN_MEMBER_JOINED_AT, u64_bytes(solo.unix_ms));
+    const struct cell cell = {.column = COLUMN_CHANGE_ACT,
+                              .timestamp = version,
+                              .value = slice_of(bytes, act_record_size(&record))};
+    struct message *write =
+        write_of(PARTITION_CONVERSATION, club, packed_of(TABLE_CHANGE, id_bytes(act), cell));
+    write->write.has_outbox = true;
+    write->write.outbox_kind = HAPPENED_ACT;
+    write->write.outbox_message = act;
+    assert_peer_asked(write, COLUMBA_OK);
+    solo_wait(60 * SECOND_MS);
+    assert_int_equal(solo_counters().outbox_entries, 0);
+}
+
+static void an_addition_that_was_overridden_reaches_no_inbox(void **state)
+{
+    (void)state;
+    club_start();
+    assert_asked(change_by("ann", ACT_REMOVE, "eve"), ERR_NOT_A_MEMBER);
+    addition_returns("eve");
+    addition_returns("fay");
+    assert_int_equal(ask(MESSAGE(INBOX_READ, .inbox_read.user = user_of("eve")))->inbox.row_count,
+                     0);
+    assert_int_equal(ask(MESSAGE(INBOX_READ, .inbox_read.user = user_of("fay")))->inbox.row_count,
+                     1);
+}
+
 static void a_late_copy_of_a_report_does_not_report_the_edited_message(void **state)
 {
     (void)state;
@@ -342,6 +380,7 @@ int test_solo_order(void)
         TEST(an_answer_that_a_user_is_absent_stops_an_earlier_addition),
         TEST(who_may_not_remove_members_stores_no_absence),
         TEST(a_change_on_a_minority_loses_to_a_later_answer),
+        TEST(an_addition_that_was_overridden_reaches_no_inbox),
         TEST(a_late_copy_of_a_report_does_not_report_the_edited_message),
         TEST(a_condition_that_failed_is_not_met_by_a_later_write),
         TEST(conditional_writes_that_waited_together_do_not_overtake_each_other),
