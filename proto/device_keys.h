@@ -11,6 +11,8 @@
 #define DEVICE_KEYS_SECRET_COLUMN "secret"
 /* The row key of a pin: the public key and a zero, so that it sorts before the key's bindings. */
 #define DEVICE_KEYS_PIN_BYTES 33U
+/* Each login replaces the pin, so it must outlast the certificates of every gateway. */
+#define DEVICE_KEYS_PIN_TTL_MS (UINT64_C(25) * 3600 * 1000)
 
 /* The key of the row that says that the user is suspended. It sorts before all others. */
 static inline struct slice device_keys_suspension(void)

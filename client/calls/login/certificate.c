@@ -4,9 +4,8 @@
 #include "trust/certify.h"
 #include "trust/key_request.h"
 
-/* Each login replaces the pin, so it must outlast the certificates of every gateway. */
-#define PIN_TTL_MS ((COLUMBA_LOGIN_TTL_MAX_S + UINT64_C(3600)) * 1000)
-
+_Static_assert(DEVICE_KEYS_PIN_TTL_MS == (COLUMBA_LOGIN_TTL_MAX_S + UINT64_C(3600)) * 1000,
+               "an hour beyond any certificate");
 _Static_assert(DEVICE_KEYS_PIN_BYTES == NOISE_KEY_BYTES + 1, "a key and a zero");
 
 const char *acceptance_request_read(struct acceptance *state, const struct columba_login *login)
@@ -78,7 +77,7 @@ void acceptance_certify(struct part *part, const struct message *answer)
         acceptance_done(part, answer);
     } else if (certificate_make(future, client_keyspace(future->client->core)->name)) {
         const struct wide_column pin = {.kind = WIDE_LAST,
-                                        .expires_ms = PIN_TTL_MS,
+                                        .expires_ms = DEVICE_KEYS_PIN_TTL_MS,
                                         .name = slice_of_text(DEVICE_KEYS_COLUMN),
                                         .value = slice_of(state->device.bytes, ID_BYTES)};
         acceptance_submit(

@@ -207,15 +207,16 @@ static struct slice binding_key(struct access_task *task, const struct id *devic
 
 static struct message row_write(struct access_task *task, struct slice key)
 {
-    const struct wide_column column = {.kind = WIDE_LAST,
-                                       .name = slice_of_text(DEVICE_KEYS_COLUMN),
-                                       .value = slice_of(task->device.bytes, ID_BYTES)};
+    struct wide_column column = {.kind = WIDE_LAST,
+                                 .expires_ms =
+                                     task->step == ACCESS_REPIN ? DEVICE_KEYS_PIN_TTL_MS : 0,
+                                 .name = slice_of_text(DEVICE_KEYS_COLUMN),
+                                 .value = slice_of(task->device.bytes, ID_BYTES)};
     struct writer columns = writer_of(task->columns, sizeof task->columns);
     wide_column_write(&columns, &column);
-    wide_column_write(&columns,
-                      &(struct wide_column){.kind = WIDE_LAST,
-                                            .name = slice_of_text(DEVICE_KEYS_USER_COLUMN),
-                                            .value = slice_of(task->user.bytes, ID_BYTES)});
+    column.name = slice_of_text(DEVICE_KEYS_USER_COLUMN);
+    column.value = slice_of(task->user.bytes, ID_BYTES);
+    wide_column_write(&columns, &column);
     COLUMBA_ASSERT(!columns.failed);
     return (struct message){.type = MESSAGE_WIDE_WRITE,
                             .wide_write = {.partition = device_keys_partition(&task->user),
@@ -246,6 +247,8 @@ struct message access_question(struct access_task *task)
         return row_write(task, binding_key(task, &task->device));
     case ACCESS_SEEK:
         return binding_read(task);
+    case ACCESS_REPIN:
+        return row_write(task, slice_of(task->repinned, DEVICE_KEYS_PIN_BYTES));
     case ACCESS_SPARE:
         return row_write(task, binding_key(task, &(struct id){{0}}));
     case ACCESS_FENCE:
@@ -392,15 +395,19 @@ static bool is_spared(const struct access_task *task, const struct message_wide_
     return is_needed;
 }
 
+static bool pins(const struct message_wide_row *row, const struct id *device)
+{
+    struct reader columns = reader_of(row->columns);
+    struct wide_column column;
+    return row->key.size == DEVICE_KEYS_PIN_BYTES && wide_column_next(&columns, &column) &&
+           slice_equal(column.value, slice_of(device->bytes, ID_BYTES));
+}
+
 /* By a bound key, by a pinned one, or through a gateway with a secret. */
 static bool tells_how_device_connects(const struct message_wide_row *row, const struct id *device)
 {
-    const struct slice id = slice_of(device->bytes, ID_BYTES);
-    struct reader columns = reader_of(row->columns);
-    struct wide_column column;
-    return binds(row, device) || slice_equal(row->key, id) ||
-           (row->key.size == DEVICE_KEYS_PIN_BYTES && wide_column_next(&columns, &column) &&
-            slice_equal(column.value, id));
+    return binds(row, device) || pins(row, device) ||
+           slice_equal(row->key, slice_of(device->bytes, ID_BYTES));
 }
 
 static enum access_step step_after_scan(const struct access_task *task)
@@ -416,6 +423,12 @@ static void scan_take(struct access_task *task, const struct message_wide_page *
     for (uint32_t i = 0; i < page->row_count; i++) {
         const uint8_t *key = page->rows[i].key.data;
         task->needs_fence &= !tells_how_device_connects(&page->rows[i], &task->device);
+        if (pins(&page->rows[i], &task->device) &&
+            memcmp(key, task->repinned, DEVICE_KEYS_PIN_BYTES) > 0) {
+            memcpy(task->repinned, key, DEVICE_KEYS_PIN_BYTES);
+            task->step = ACCESS_REPIN;
+            return;
+        }
         if (binds(&page->rows[i], &task->device) &&
             memcmp(key, task->barred, NOISE_KEY_BYTES) > 0 && !is_spared(task, page, key)) {
             memcpy(task->barred, key, NOISE_KEY_BYTES);
@@ -459,7 +472,7 @@ enum columba_error access_answered(struct access *access, struct access_task *ta
         COLUMBA_ASSERT(answer->type == MESSAGE_DEVICES);
         return linked_take(task, &answer->devices);
     }
-    if (task->step == ACCESS_BAR) {
+    if (task->step == ACCESS_BAR || task->step == ACCESS_REPIN) {
         task->step = ACCESS_SCAN;
         return COLUMBA_OK;
     }

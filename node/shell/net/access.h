@@ -24,6 +24,7 @@
  *     LIST    before an unlink: the devices that are linked,
  *     SCAN    the next key to be barred,
  *     BAR     and its row. The unlink follows the bars, so a call that failed can be repeated
+ *     REPIN   writes a pin of the device again, so that the backups' ledger gets it
  *     SPARE   if SCAN has found no key of the device: binds the caller's key, to device zero,
  *     FENCE   and writes the fence
  *
@@ -65,6 +66,7 @@ enum access_step {
     ACCESS_LIST,
     ACCESS_SCAN,
     ACCESS_BAR,
+    ACCESS_REPIN,
     ACCESS_SPARE,
     ACCESS_FENCE,
     ACCESS_DONE
@@ -86,6 +88,7 @@ struct access_task {
     bool is_of_user_key; /* not a service's */
     uint8_t own[NOISE_KEY_BYTES];
     uint8_t barred[NOISE_KEY_BYTES];        /* last, in the order of keys */
+    uint8_t repinned[NOISE_KEY_BYTES + 1];  /* likewise: the row's key */
     uint8_t from[ACCESS_ROW_KEY_BYTES + 1]; /* where the page of SCAN begins */
     size_t from_bytes;
     struct id *linked;

@@ -1,4 +1,9 @@
 /* What those who were let in may ask, and what is written down of it. */
+#include "node/core/coordinator/rows/wide_row.h"
+#include "node/shell/backup/bar_ledger.h"
+#include "node/store/row/row.h"
+#include "proto/device_keys.h"
+#include "proto/wide.h"
 #include "node/shell/net/access.h"
 #include "node/shell/os/tree.h"
 #include "proto/act.h"
@@ -207,6 +212,49 @@ static void no_request_of_a_user_passes_a_check_that_has_failed(void **state)
             failed_check_rejects(&gateway, none, &request, errors[k]);
         }
     }
+}
+
+/* Otherwise a restore to before the login would leave the key valid, and pinned to no device. */
+static void an_unlink_brings_the_devices_pin_into_the_ledger(void **state)
+{
+    (void)state;
+    const uint8_t key[DEVICE_KEYS_PIN_BYTES] = {1};
+    uint8_t buffer[64];
+    struct access access = {};
+    struct access_task task = {.step = ACCESS_SCAN,
+                               .user = id_of_name(ID_USER, slice_of_text("alice")),
+                               .device = id_of_name(ID_DEVICE, slice_of_text("phone"))};
+    struct writer columns = writer_of(buffer, sizeof buffer);
+    wide_column_write(&columns,
+                      &(struct wide_column){.kind = WIDE_LAST,
+                                            .name = slice_of_text(DEVICE_KEYS_COLUMN),
+                                            .value = slice_of(task.device.bytes, ID_BYTES)});
+    struct message_wide_row pin = {.key = slice_of(key, sizeof key),
+                                   .columns = writer_done(&columns)};
+    const struct message page = {.type = MESSAGE_WIDE_PAGE,
+                                 .wide_page = {.rows = &pin, .row_count = 1}};
+    assert_int_equal(access_answered(&access, &task, &page, 0), COLUMBA_OK);
+    assert_int_equal(task.step, ACCESS_REPIN);
+
+    struct arena arena;
+    struct bar bar;
+    struct cell cell;
+    arena_init(&arena, memory_system(), MIB);
+    const struct message_wide_write write = access_question(&task).wide_write;
+    struct row_key row = {
+        .partition = write.partition, .table = TABLE_WIDE, .clustering_size = sizeof key};
+    assert_true(slice_equal(write.key, pin.key));
+    memcpy(row.clustering, key, sizeof key);
+    const struct key_bytes stored = row_key_encode(&row);
+    assert_true(bar_of_row(key_slice(&stored), wide_row_make(&write, 2, &arena), &bar));
+    assert_true(row_find(bar_row(&bar), COLUMN_WIDE_LAST, &cell));
+    assert_int_equal(cell.expires_at_ms, DEVICE_KEYS_PIN_TTL_MS);
+    arena_clear(&arena);
+
+    const struct message written = {.type = MESSAGE_STATUS};
+    assert_int_equal(access_answered(&access, &task, &written, 0), COLUMBA_OK);
+    assert_int_equal(access_answered(&access, &task, &page, 0), COLUMBA_OK);
+    assert_int_equal(task.step, ACCESS_DONE);
 }
 
 /* On a new connection. */
@@ -561,6 +609,7 @@ int test_shell_trust_rights(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_request_as_everybody),
         cmocka_unit_test(the_page_says_who_may_ask_what),
+        cmocka_unit_test(an_unlink_brings_the_devices_pin_into_the_ledger),
         cmocka_unit_test(no_request_of_a_user_passes_a_check_that_has_failed),
         /* Other clusters from here on. */
         cmocka_unit_test(unlinking_a_device_without_a_known_key_bars_the_unbound_keys),
