@@ -134,10 +134,11 @@ def test_users_and_outsiders_reach_nothing(cluster: Cluster) -> None:
     public = cluster.identity_file.with_name("cluster.identity")
     user, delegate = columba.Client(identity=identity), cluster.client().as_user("mal")
     for name, arguments in calls.items():
+        condition = {"exists": True} if name.endswith("_if") else {}
         with columba.Client(identity_file=public) as nobody:  # a rejected client would back off
             for client in user, delegate, nobody:
                 with pytest.raises(columba.Error, match="FORBIDDEN|UNTRUSTED"):
-                    next(getattr(client, name)(*arguments))
+                    next(getattr(client, name)(*arguments, **condition))
 
 
 def test_records_and_erasure_in_a_keyspace(cluster: Cluster) -> None:
