@@ -132,8 +132,8 @@ static void a_first_load_that_the_logs_do_not_cover_is_a_gap_even_on_a_retry(voi
         chat_create(false);
         const uint64_t loaded_ms = load(N2, kind);
         pass(MINUTE + SECOND);
-        for (uint16_t node = N1; node <= N2; node++) {
-            struct device ben = {.user = "ben", .node = node};
+        for (unsigned attempt = 0; attempt < 2; attempt++) {
+            struct device ben = {.user = "ben", .node = attempt == 0 ? N1 : N2};
             first_poll(&ben, loaded_ms);
             assert_true(device_step(&ben));
             assert_true(ben.last->has_gap);
