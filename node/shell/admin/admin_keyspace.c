@@ -49,6 +49,18 @@ static const char *setting_read(const struct call *call, uint32_t place,
     return "unknown setting; a keyspace has consistency, retention and replication";
 }
 
+/* A certificate has only a short hash of its keyspace's name. */
+static bool scope_is_taken(const struct topology *topology, struct slice name)
+{
+    for (uint16_t i = 0; i < topology->keyspace_count; i++) {
+        const struct slice other = topology->keyspaces[i].name;
+        if (!slice_equal(other, name) && certificate_scope(other) == certificate_scope(name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void change_run(const struct call *call, struct ring_change *change)
 {
     struct topology_factor_spec factors[DATACENTERS_MAX] = {{.factor = 0}};
@@ -57,6 +69,13 @@ static void change_run(const struct call *call, struct ring_change *change)
     if (change->kind == RING_KEYSPACE_CREATE && name_problem(change->name) != NULL) {
         request_refuse(call->node, call->request, ERR_INVALID,
                        "a keyspace name must be 1 to 64 bytes of text without control characters");
+        return;
+    }
+    if (change->kind == RING_KEYSPACE_CREATE &&
+        scope_is_taken(call->node->topology, change->name)) {
+        request_refuse(
+            call->node, call->request, ERR_INVALID,
+            "certificates could not tell this name from another keyspace's: choose another");
         return;
     }
     for (uint32_t i = 2; i < call_given_count(call); i += 2) {
