@@ -48,12 +48,12 @@ static void a_copy_from_another_connection_leaves_the_open_poll_alone(void **sta
     world.clock = copy_clock + 1;
     device_listen(&ben);
 
-    const struct event event = {.type = EVENT_REQUEST,
-                                .clock = copy_clock,
-                                .request = {.connection = UINT32_MAX,
-                                            .request_id = post(N2, inbox_of("ann")),
-                                            .node = NODE_NONE,
-                                            .message = &copy}};
+    /* The stage has one connection for clients, so the response goes to a peer, which drops it. */
+    const struct event event = {
+        .type = EVENT_REQUEST,
+        .clock = copy_clock,
+        .request = {
+            .connection = N2 + 1, .request_id = UINT32_MAX, .node = NODE_NONE, .message = &copy}};
     stage_tell(world.stage, N1, &event);
 
     const struct message send = done(N1, sending("chat", "ann", "still there"));
