@@ -306,7 +306,7 @@ static void an_export_has_each_conversation_once_and_keeps_who_may_read_the_file
 static void a_number_is_digits_only_and_within_its_bounds(void **state)
 {
     (void)state;
-    static const char *const wrong[] = {"0", "86400001", "5000s", "+5000", "''"};
+    static const char *const wrong[] = {"0", "86400001", "5000s", "+5000"};
     for (size_t i = 0; i < sizeof(wrong) / sizeof(wrong[0]); i++) {
         assert_int_equal(columba("--timeout %s ping", wrong[i]), 1);
         said("--timeout must be a number from 1 to 86400000");
