@@ -10,7 +10,7 @@ import time
 import uuid
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, closing, contextmanager
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from http.client import HTTPConnection, HTTPResponse
 from pathlib import Path
 from unittest import mock
@@ -43,6 +43,8 @@ READS = """GetIdentity GetHistory GetFileLink ListFiles GetInbox GetReceipts Get
 # Typing stores nothing, and Sync confirms only what its cursor names. An erasure has no call time,
 # and only the check of its connection protects it.
 WITHOUT_OPPOSITE = "SendTyping Sync Erase SubmitErasure"
+# Without a time, these get finer ones than milliseconds.
+STAMPED_BY_LIBRARY = "PutRow", "DeleteRow", "WriteRows", "ClearTable"
 # One ClearTable request covers at most this many partitions.
 STEP_PARTITIONS_MAX = 128
 # A client waits at least this long before it gives up a request.
@@ -178,8 +180,8 @@ class Scenarios:
     def put(self, text: str) -> Call:
         return Call(server, "PutRow", **self.row, columns=[{"name": "c", "text": text}])
 
-    def row_write(self, first: Call) -> Scenario:
-        return Scenario(first, self.put("later"), lambda: server.call("GetRow", **self.row), 200)
+    def row_write(self, first: Call, status: int = 409) -> Scenario:
+        return Scenario(first, self.put("later"), lambda: server.call("GetRow", **self.row), status)
 
     def reports(self) -> list[str]:
         page, found = {"next": ""}, []
@@ -321,7 +323,7 @@ class Scenarios:
 
     def DeleteRows(self) -> Scenario:
         place = {"table": "repeats", "partition": self.room}
-        return self.row_write(Call(server, "DeleteRows", **place, all=True))
+        return self.row_write(Call(server, "DeleteRows", **place, all=True), 200)
 
     def WriteRows(self) -> Scenario:
         change = {"row": self.row["row"], "action": "ROW_ACTION_DELETE"}
@@ -330,11 +332,12 @@ class Scenarios:
 
     def ClearTable(self) -> Scenario:
         clear = Call(server, "ClearTable", table=self.row["table"], confirm=self.row["table"])
-        return replace(self.row_write(clear), status=409)
+        return self.row_write(clear)
 
     def NamePartition(self) -> Scenario:
         self.put("first")()
-        return self.row_write(Call(server, "NamePartition", table="repeats", partition=self.room))
+        name = Call(server, "NamePartition", table="repeats", partition=self.room)
+        return self.row_write(name, 200)
 
     def CompareAndSet(self) -> Scenario:
         calls = (
@@ -444,7 +447,7 @@ class Repeats(Case):
                     scenario.status == 409
                     and scenario.state
                     and scenario.can_be_overtaken
-                    and method != "ClearTable"
+                    and scenario.first.method not in STAMPED_BY_LIBRARY
                 ):
                     scenario.first()
                     between = scenario.state()
