@@ -70,7 +70,7 @@ static struct key_bytes key_of(uint8_t table, uint8_t filling)
 /* As a scan would make it. Without fields: there is none. */
 static struct record record_of(struct key_bytes key, struct slice row)
 {
-    struct record record = {};
+    struct record record = {.fields = slice_of_text("")};
     if (record_key_is_wanted(key_slice(&key), 0, record_types_all())) {
         assert_true(record_from_row(key_slice(&key), row, NOW_MS, &arena, &record));
     }
