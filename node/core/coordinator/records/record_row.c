@@ -59,7 +59,10 @@ bool record_key_is_wanted(struct slice key, uint16_t keyspace, uint64_t types)
 {
     static const uint8_t no_device[ID_BYTES];
     struct row_key decoded;
-    if (!row_key_decode(key, &decoded) || (types & table_bit(record_type_of_key(key))) == 0 ||
+    /* The names of partitions are no records, but the walk of a table scans them. */
+    const uint8_t type =
+        row_key_table(key) == TABLE_PARTITION ? TABLE_PARTITION : record_type_of_key(key);
+    if (!row_key_decode(key, &decoded) || (types & table_bit(type)) == 0 ||
         id_keyspace(&decoded.partition) != keyspace) {
         return false;
     }
