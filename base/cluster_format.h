@@ -36,5 +36,7 @@
 #define VISIBLE_LEDGER_SINCE 24u
 /* Every coordinator recognises a repeated conditional write by its id. */
 #define CHANGE_ID_SINCE 24u
+/* A message's row says who set each of its application columns. */
+#define COLUMN_SETTERS_SINCE 24u
 
 #endif

@@ -10,6 +10,7 @@
 #include "node/core/machine/clock.h"
 #include "node/core/state.h"
 #include "node/store/row/key.h"
+#include "node/store/row/column_setter.h"
 #include "node/store/row/message_end.h"
 #include "proto/content.h"
 #include "proto/change.h"
@@ -88,13 +89,28 @@ static struct cell moderation_mark(struct cell cell, const struct cell *record)
     return cell;
 }
 
+static struct slice changed_row(struct core *core, const struct cell *cell,
+                                const struct cell *record)
+{
+    struct change_record change;
+    struct column_setter setter;
+    struct cell cells[2] = {moderation_mark(*cell, record)};
+    const bool has_setter = cell->column == COLUMN_MESSAGE_APPLICATION && cell->value.size > 0 &&
+                            core->format >= COLUMN_SETTERS_SINCE &&
+                            change_record_decode(record->value, &change) == COLUMBA_OK;
+    if (has_setter) {
+        setter.user = id_of_name(ID_USER, change.actor);
+        cells[1] = column_setter_cell(cell, &setter);
+    }
+    return cells_row(core, cells, has_setter ? 2 : 1);
+}
+
 struct slice fragment_change(struct core *core, const struct id *message, const struct cell *cell,
                              const struct id *change, const struct cell *record,
                              struct slice mentions)
 {
     COLUMBA_ASSERT(cell->timestamp == record->timestamp); /* a retry finds the one by the other */
-    const struct cell marked = moderation_mark(*cell, record);
-    struct slice row = cell_row(core, &marked);
+    struct slice row = changed_row(core, cell, record);
     const struct cell record_cells[] = {
         *record,
         {.column = COLUMN_CHANGE_MENTIONS, .timestamp = record->timestamp, .value = mentions}};

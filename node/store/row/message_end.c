@@ -51,23 +51,29 @@ uint32_t kept_decode(struct slice content, const struct cell *kept)
 }
 
 #define X(table, name, number, rule, least, most, subkey)                                          \
-    _Static_assert(TABLE_##table != TABLE_MESSAGE || (number) <= COLUMN_MESSAGE_KEPT,              \
+    _Static_assert(TABLE_##table != TABLE_MESSAGE || (number) <= COLUMN_MESSAGE_SETTER,            \
                    "a later column would hide the TTL from may_have_kept");
 SCHEMA_COLUMNS(X)
 #undef X
 
-/* KEPT has the highest column and cells of one size, so one of them is the row's last bytes. Most
- * rows have none, and are told by a look at these. */
-static bool may_have_kept(struct slice row)
+static bool may_end_with(struct slice row, uint8_t column, uint8_t value_bytes)
 {
     /* column, flags, stamp, size, sub-key, size, value */
-    const size_t cell_bytes = 1 + 1 + 8 + 1 + SUBKEY_BODY_BYTES + 1 + 4;
+    const size_t cell_bytes = 1 + 1 + 8 + 1 + SUBKEY_BODY_BYTES + 1 + (size_t)value_bytes;
     if (row.size <= cell_bytes) {
         return false;
     }
     const uint8_t *cell = row.data + row.size - cell_bytes;
-    return cell[0] == COLUMN_MESSAGE_KEPT && cell[1] == 1 && cell[10] == SUBKEY_BODY_BYTES &&
-           cell[11 + SUBKEY_BODY_BYTES] == 4;
+    return cell[0] == column && cell[1] == 1 && cell[10] == SUBKEY_BODY_BYTES &&
+           cell[11 + SUBKEY_BODY_BYTES] == value_bytes;
+}
+
+/* Only SETTER can follow KEPT, and each has cells of one size. Most rows have neither, and are told
+ * by a look at their last bytes. */
+static bool may_have_kept(struct slice row)
+{
+    return may_end_with(row, COLUMN_MESSAGE_KEPT, sizeof(uint32_t)) ||
+           may_end_with(row, COLUMN_MESSAGE_SETTER, ID_BYTES);
 }
 
 /* The cell of KEPT about this content; false: there is none. */

@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "node/core/coordinator/message_row.h"
+#include "node/store/row/column_setter.h"
 #include "node/store/row/erased.h"
 #include "node/store/row/message_end.h"
 #include "proto/change.h"
@@ -127,6 +128,30 @@ static struct slice sender_of(struct slice row)
     return content_decode(edit.content, &content) == COLUMBA_OK ? content.sender : nothing;
 }
 
+static bool is_subjects_setter(const struct erasures *erasures, const struct row_key *key,
+                               const struct cell *cell)
+{
+    return cell->column == COLUMN_MESSAGE_SETTER && scope_of(erasures, key, cell->value.data) != 0;
+}
+
+/* The timestamp rises by only one, so that a later value on another replica still wins. */
+static void columns_erase(struct row_writer *out, const struct erasures *erasures,
+                          const struct row_key *key, struct slice row)
+{
+    struct row_reader reader;
+    struct cell cell;
+    (void)row_reader_init(&reader, row);
+    while (row_reader_next(&reader, &cell)) {
+        const bool is_set = cell.column == COLUMN_MESSAGE_APPLICATION && cell.value.size > 0;
+        const uint8_t *setter = is_set ? column_setter_find(row, &cell) : NULL;
+        if (setter != NULL && scope_of(erasures, key, setter) != 0) {
+            cell.value = nothing;
+            cell.timestamp++;
+            row_writer_cell(out, &cell);
+        }
+    }
+}
+
 static void message_erase(struct row_writer *out, const struct erasures *erasures,
                           const struct row_key *key, struct slice row, uint64_t stamp)
 {
@@ -143,14 +168,19 @@ static void message_erase(struct row_writer *out, const struct erasures *erasure
                                             .value = slice_of_text(ERASED_SENDER)});
         return;
     }
+    bool has_columns = false;
     (void)row_reader_init(&reader, row);
     while (row_reader_next(&reader, &cell)) {
+        has_columns |= is_subjects_setter(erasures, key, &cell);
         if (cell.column == COLUMN_MESSAGE_REACTION && cell.value.size > 0 &&
             scope_of(erasures, key, cell.subkey.data) != 0) {
             cell.value = nothing;
             cell.timestamp = stamp_above(cell.timestamp, stamp);
             row_writer_cell(out, &cell);
         }
+    }
+    if (has_columns) {
+        columns_erase(out, erasures, key, row);
     }
 }
 
@@ -255,6 +285,8 @@ static void message_candidates(struct slice row, erasure_visit *visit, void *con
     while (row_reader_next(&reader, &cell)) {
         if (cell.column == COLUMN_MESSAGE_REACTION) {
             visit(context, id_at(cell.subkey.data), ERASE_USER);
+        } else if (cell.column == COLUMN_MESSAGE_SETTER) {
+            visit(context, id_at(cell.value.data), ERASE_USER);
         }
     }
 }
@@ -358,8 +390,9 @@ static bool message_has_trace(const struct erasures *erasures, const struct row_
         if (cell.column == COLUMN_MESSAGE_DELETED && tombstone_is_of_erasure(&cell)) {
             return may_be_of_subject(erasures, key);
         }
-        if (cell.column == COLUMN_MESSAGE_REACTION &&
-            scope_of(erasures, key, cell.subkey.data) != 0) {
+        if (is_subjects_setter(erasures, key, &cell) ||
+            (cell.column == COLUMN_MESSAGE_REACTION &&
+             scope_of(erasures, key, cell.subkey.data) != 0)) {
             return true;
         }
     }
