@@ -206,6 +206,8 @@ static bool configuration_print(FILE *out)
     "status, see [Archives](library/archives.md#a-device-restored-from-an-old-copy)."
 #define ADVICE_REJECTED "Show the error's text, which is the backend's reason."
 #define ADVICE_SUSPENDED "Keep the device's data, and try again later."
+#define ADVICE_ALREADY_EXISTS                                                                      \
+    "Choose another name, have one generated, or add members to the existing one."
 #define ADVICE_TOO_LATE "Send the message with a new id, or make a new call."
 #define ADVICE_POSITION_EXPIRED "Take a new position, then reload from `columba export --all`."
 #define ADVICE_NO_MEMORY "Free memory, or keep fewer calls in flight."
