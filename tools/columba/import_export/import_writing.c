@@ -242,7 +242,7 @@ static void create_conversation(struct import *import, size_t number, const char
         .member_count = count,
         .kind = conversation->settings.kind,
         .created_at_ms = created_at(conversation),
-        .may_join = true, /* a repeated import resumes */
+        .may_join = import->plan->access.choice != IMPORT_READERS_ASK,
     };
     submit(import, columba_conversation_create(import->flight->client, &create, NULL),
            count * COLUMBA_ID_TEXT_BYTES, number, 1, create_landed);

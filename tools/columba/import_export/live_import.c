@@ -251,7 +251,7 @@ static void conversation_create(struct live *live, struct chat_conversation *con
         .members = conversation->member_count > 0 ? names : NULL,
         .member_count = conversation->member_count,
         .created_at_ms = created_at_ms,
-        .may_join = true};
+        .may_join = live->options.admits_senders};
     if (!names ||
         !flight_submit(&live->flight, columba_conversation_create(client_of(live), &create, NULL),
                        0, created, live)) {

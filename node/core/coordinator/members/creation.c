@@ -45,6 +45,21 @@ static bool resembles_retry(const struct act *act, const struct members_load *lo
     return resembles;
 }
 
+/* Whether a user whom the act does not name has created the conversation, and may still read it. */
+static bool is_strangers(struct act *act, const struct members_load *load, struct slice creation)
+{
+    struct id creator;
+    memcpy(creator.bytes, creation.data, ID_BYTES);
+    if (id_is_zero(&creator) || act_subject_find(act, &creator) != nullptr) {
+        return false;
+    }
+    bool is_member = load->is_channel;
+    for (uint32_t i = 0; i < load->count && !is_member; i++) {
+        is_member = id_equal(&load->users[i], &creator);
+    }
+    return is_member;
+}
+
 enum creation_match creation_match(const struct core *core, const struct op *op)
 {
     const struct act *act = op->act;
@@ -60,13 +75,17 @@ enum creation_match creation_match(const struct core *core, const struct op *op)
                 : resembles_retry(act, op->load))) {
         return CREATION_IS_RETRY;
     }
+    if (act_is_of_the_past(act) && creation->if_exists != IF_EXISTS_JOIN) {
+        return has_id && is_strangers(op->act, op->load, stored.value) ? CREATION_CONFLICTS
+                                                                       : CREATION_JOINS;
+    }
     if (creation->if_exists != IF_EXISTS_UNSAID) {
         return creation->if_exists == IF_EXISTS_JOIN ? CREATION_JOINS : CREATION_CONFLICTS;
     }
-    /* Protocol 21 repeats the request to resume an import, and for each thousand members. */
+    /* Protocol 21 repeats the request for each thousand members. */
     const bool is_own = has_id ? memcmp(stored.value.data, act->actor.bytes, ID_BYTES) == 0
                                : core->format < CREATION_ID_SINCE;
-    return is_own || act_is_of_the_past(act) ? CREATION_JOINS : CREATION_CONFLICTS;
+    return is_own ? CREATION_JOINS : CREATION_CONFLICTS;
 }
 
 void creation_refuse(struct core *core, struct op *op)
@@ -75,8 +94,11 @@ void creation_refuse(struct core *core, struct op *op)
     op_refuse(core, op,
               op->act->creation.if_exists == IF_EXISTS_UNSAID ? ERR_NOT_ALLOWED
                                                               : ERR_ALREADY_EXISTS,
-              "a conversation with this name already exists: choose another name, have one "
-              "generated, or add members to the existing one");
+              act_is_of_the_past(op->act)
+                  ? "a user whom the import does not name has created a conversation with this "
+                    "name, and would read it: import under another name, or pass --readers"
+                  : "a conversation with this name already exists: choose another name, have one "
+                    "generated, or add members to the existing one");
 }
 
 /* ---- a name that seems free ---- */
@@ -123,7 +145,8 @@ static void claim_decided(struct core *core, struct op *op)
 {
     const struct claim *claim = op->request;
     const struct message_register_state *told = &claim->wish.told;
-    const bool must_be_new = op->act->creation.if_exists == IF_EXISTS_FAIL;
+    const bool must_be_new =
+        op->act->creation.if_exists == IF_EXISTS_FAIL && !act_is_of_the_past(op->act);
     op->may_be_applied = claim->may_be_applied;
     if (op->status.error == COLUMBA_OK &&
         (!slice_equal(told->value, claim->wish.change.value) ||
