@@ -94,7 +94,7 @@ enum record_form {
     X(MESSAGE, HIDDEN, 7, "hidden_for", SCOPED_ID, BYTES)                                          \
     X(MESSAGE, PINNED, 8, "pinned_by", NONE, SCOPED_ID)                                            \
     X(MESSAGE, KEPT, 9, "ttl_s", BINARY, U32)                                                      \
-    X(MESSAGE, SETTER, 10, "column_setters", BINARY, ID)                                           \
+    X(MESSAGE, SETTER, 10, "column_setters", BINARY, BINARY)                                       \
     X(MARK, REACTION, 4, "reaction", NONE, MARK)                                                   \
     X(MARK, HIDDEN, 7, "hidden", NONE, BYTES)                                                      \
     X(TALLY, TOTALS, 6, "totals", NONE, BINARY)                                                    \

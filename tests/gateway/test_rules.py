@@ -234,7 +234,7 @@ class Rules(Case):
         full = send(ann, room)
         where = ["--from", ann.name, "--to", room, "--message", full["messageId"]]
         for name in "abcdefghi":
-            columba("column", "set", *where, name, "x" * 4080)
+            columba("column", "set", *where, name, "x" * 4044)
         ann.link()
         ben.call("React", reaction="yes", **full)
         told = ann.event("REACTION")["message"]

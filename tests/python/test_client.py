@@ -11,12 +11,12 @@ import pytest
 
 def test_a_name_is_created_once_unless_the_caller_joins(cluster):
     eve, backend = cluster.client("eve"), cluster.client()
-    name = eve.create_conversation(None, ["ann"])
-    assert name != eve.create_conversation(None, ["ann"])
+    name = eve.create_conversation(None, ["ida"])
+    assert name != eve.create_conversation(None, ["ida"])
     with pytest.raises(columba.Error, match="ALREADY_EXISTS"):
-        backend.create_conversation(name, ["ann", "ben"])
-    assert backend.create_conversation(name, ["ben"], join=True) == name
-    assert {member.name for member in backend.members(name)} == {"ann", "ben", "eve"}
+        backend.create_conversation(name, ["ida", "joe"])
+    assert backend.create_conversation(name, ["joe"], join=True) == name
+    assert {member.name for member in backend.members(name)} == {"ida", "joe", "eve"}
 
 
 def test_a_whole_chat(cluster, eventually):

@@ -13,8 +13,10 @@ class RejectsTheSecond(BaseHTTPRequestHandler):
     def do_POST(self):
         event = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
         seen, data = self.server.seen, event["data"]
-        seen[data["id"]] = data
-        allow = event["type"] == "check.send" and list(seen).index(data["id"]) != 1
+        allow = "id" not in data  # a conversation
+        if not allow:
+            seen[data["id"]] = data
+            allow = event["type"] == "check.send" and list(seen).index(data["id"]) != 1
         self.send_response(200)
         self.end_headers()
         self.wfile.write(json.dumps({"allow": allow, "reason": "Slow down"}).encode())

@@ -556,7 +556,7 @@ static void sender_go(struct sender *sender)
     struct columba_store *store = sender->store;
     struct leaving leaving;
     sender->is_plain = false;
-    if (!client_is_connected(store->client->core)) {
+    if (!client_is_connected(store->client->core) || !client_time_is_known(store->client->core)) {
         sender_wait(sender, columba_connect(store->client, NULL), node_reached);
         return;
     }

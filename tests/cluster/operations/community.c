@@ -106,10 +106,10 @@ static void details(struct columba_session *ann)
                                                 .by = "ann", .title = "Club", .fields = fields),
                                            NULL));
     CHECK(event_await(ann, COLUMBA_SESSION_JOINED)->membership->user_count == 3);
-    EXPECT(OK,
-           columba_conversation_create(
-               eve, WITH(conversation_new, "club", NAMES("cy"), 1, .by = "eve", .title = "Mine"),
-               NULL));
+    EXPECT(OK, columba_conversation_create(eve,
+                                           WITH(conversation_new, "club", NAMES("cy"), 1,
+                                                .by = "eve", .title = "Mine", .may_join = true),
+                                           NULL));
     SAME(event_await(ann, COLUMBA_SESSION_MEMBERS)->membership->users[0], "cy");
     EXPECT(NOT_ALLOWED, columba_conversation_set(
                             eve, WITH(conversation_change, "eve", "club", .avatar = "e"), NULL));

@@ -792,7 +792,7 @@ static void a_document_is_read_as_it_was_written(void **state)
     for (size_t size = 0; size < written.size; size++) {
         assert_int_equal(document_decode(slice_of(bytes, size), &arena, &read), ERR_MALFORMED);
     }
-    bytes[0]++;
+    bytes[0] = DOCUMENT_FORMAT + 1;
     assert_int_equal(document_decode(written, &arena, &read), ERR_NEWER_FORMAT);
     struct topology_node_spec late = spec.nodes[0];
     spec.version = spec.keyspace.since = late.since = UINT64_MAX;

@@ -48,6 +48,15 @@ static void was_asked(int line, struct message expected)
     if (asked.type == MESSAGE_REGISTER_CHANGE) { /* by chance */
         asked.register_change.operation = (struct id){{0}};
     }
+    if (asked.type == MESSAGE_WIDE_CHANGE) { /* by chance too */
+        assert_true(asked.wide_change.operation != 0);
+        asked.wide_change.operation = 0;
+    }
+    if (expected.type == MESSAGE_WIDE_WRITE) {
+        expected.wide_write.reports_loss = !expected.wide_write.only_names;
+    } else if (expected.type == MESSAGE_WIDE_CLEAR) {
+        expected.wide_clear.reports_loss = true;
+    }
     const struct request_kind *kind = request_kind_of(asked.type);
     if (kind != NULL && kind->repeat == REQUEST_REPEAT_ORDERED) { /* by the clock */
         assert_true(request_called(&asked) > 0);

@@ -373,7 +373,7 @@ static void each_kind_of_refusal_has_its_own_number_of_attempts(void **state)
     world_end(&world);
 }
 
-static void a_change_on_a_condition_is_not_repeated_after_silence_or_a_lost_connection(void **state)
+static void a_change_on_a_condition_is_repeated_only_with_its_id(void **state)
 {
     (void)state;
     for (unsigned is_cut = 0; is_cut < 2; is_cut++) {
@@ -383,11 +383,13 @@ static void a_change_on_a_condition_is_not_repeated_after_silence_or_a_lost_conn
         world.nodes[0].is_mute = true;
         client_submit(world.client, &request);
         world_drain(&world);
+        const uint64_t operation = request.message.wide_change.operation;
         if (is_cut) {
             world_close(&world, world.last_connection, "reset");
         }
         world_run_until(&world, 2);
-        assert_true(world.asked_count == 1 && request.error.outcome_unknown);
+        assert_true(world.asked_count > 1 && request.message.wide_change.is_repeat);
+        assert_true(operation != 0 && request.message.wide_change.operation == operation);
         world_end(&world);
     }
 }
@@ -731,8 +733,7 @@ int test_client_nodes(void)
         cmocka_unit_test(further_contacts_are_left_alone_once_one_has_answered),
         cmocka_unit_test(a_second_opinion_is_waited_for_only_where_there_can_be_one),
         cmocka_unit_test(each_kind_of_refusal_has_its_own_number_of_attempts),
-        cmocka_unit_test(
-            a_change_on_a_condition_is_not_repeated_after_silence_or_a_lost_connection),
+        cmocka_unit_test(a_change_on_a_condition_is_repeated_only_with_its_id),
         cmocka_unit_test(a_node_that_talks_but_leaves_a_request_unanswered_is_not_asked_it_again),
         cmocka_unit_test(a_replica_is_busy_with_twice_the_requests_of_another_and_eight_more),
         cmocka_unit_test(a_node_that_has_refused_once_goes_before_one_that_drains),

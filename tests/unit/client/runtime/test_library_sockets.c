@@ -36,7 +36,11 @@ static struct client_config configured;
 
 struct client *__wrap_client_create(struct memory *memory, const struct client_config *config)
 {
+    /* The config's array need not outlive the call. */
+    static struct client_contact contacts[CLIENT_CONTACTS_MAX];
+    memcpy(contacts, config->contacts, config->contact_count * sizeof(contacts[0]));
     configured = *config;
+    configured.contacts = contacts;
     return __real_client_create(memory, config);
 }
 

@@ -464,10 +464,14 @@ static void who_hangs_up_before_a_change_of_members_has_failed_is_named_all_the_
     (void)state;
     char id[ID_TEXT_BYTES];
     const struct message_member members[] = {{slice_of_text("ada")}, {slice_of_text("bob")}};
-    const struct message create = {MESSAGE_CONVERSATION_CREATE,
-                                   .conversation_create = {.name = slice_of_text("chat"),
-                                                           .members = members,
-                                                           .member_count = 2}};
+    const struct message create = {
+        MESSAGE_CONVERSATION_CREATE,
+        .conversation_create = {.name = slice_of_text("chat"),
+                                .kind = 2, /* a group */
+                                .consistency =
+                                    CONSISTENCY_ONE, /* so its first commit is the act's */
+                                .members = members,
+                                .member_count = 2}};
     const struct identity tester = sealed_tester();
     configure(
         1, ENGINE_MEMORY,

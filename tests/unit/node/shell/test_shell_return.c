@@ -148,7 +148,7 @@ static void who_will_be_refused_is_not_welcomed_ahead(void **state)
     (void)state;
     struct shell_client client, others[8];
     static const enum columba_error errors[] = {ERR_PROTOCOL_VERSION, ERR_WRONG_CLUSTER,
-                                                ERR_UNKNOWN_KEYSPACE, ERR_OVERLOADED};
+                                                ERR_UNTRUSTED, ERR_OVERLOADED};
     const struct message hello = shell_hello(ROLE_CLIENT, 0);
     struct message hellos[] = {hello, hello, hello, hello};
     const struct identity app = trust_somebody(&signer, CERTIFICATE_SERVICE, "app", 0);

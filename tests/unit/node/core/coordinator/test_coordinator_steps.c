@@ -271,7 +271,7 @@ static struct way of_acts(unsigned number)
                                                 "CONVERSATION/a conversation/k+ conversation/k+"},
         {acting(ACT_ADD, "club", "", "cid dan"),
          "conversation/w member/w contact/w contact/w CONVERSATION/a conversation/k+"},
-        {acting(ACT_ADD, "news", "", "dan"), "conversation/w member/w CONVERSATION/a"},
+        {acting(ACT_ADD, "news", "", "dan"), "conversation/w member/w contact/w CONVERSATION/a"},
         {acting(ACT_ADD, "club", "", "ben"),
          "conversation/w member/w CONVERSATION/a contact/w? contact/w?"},
         {acting(ACT_REMOVE, "club", "ann", "ann"),

@@ -193,7 +193,7 @@ static void world_begin(uint64_t seed, FILE *trace)
 /* With columns, so that only a few reactions still fit the row. */
 static void row_fill(void)
 {
-    static const uint8_t value[3730];
+    static const uint8_t value[3694];
     for (uint8_t name = 'a'; name < (uint8_t)'j'; name++) {
         struct message column = change_by("hal", CHANGE_COLUMN, slice_of(value, sizeof(value)));
         column.change.key = slice_of(&name, 1);

@@ -31,7 +31,15 @@
 #define NEWEST 1u
 
 enum fate { ALIVE, DELETED, OVER, FATES };
-enum call { CALL_CREATE = 1, CALL_SEND, CALL_EDIT, CALL_HISTORY, CALL_ROW, CALL_LATE_ROW };
+enum call {
+    CALL_CREATE = 1,
+    CALL_SEND,
+    CALL_EDIT,
+    CALL_HISTORY,
+    CALL_ROW,
+    CALL_LATE_ROW,
+    CALL_LATE_EDIT
+};
 
 static struct race_world *world;
 static struct id conversation;
@@ -81,7 +89,7 @@ static void answered(void *context, uint64_t call, const struct message *message
 {
     struct content content;
     (void)context;
-    if (call == CALL_LATE_ROW) {
+    if (call == CALL_LATE_ROW || call == CALL_LATE_EDIT) {
         assert_int_equal(message->status.error, ERR_INVALID);
         return;
     }
@@ -312,7 +320,8 @@ static void message_edit(const struct id *message, const struct id *change, cons
                                             .actor = slice_of_text("alice"),
                                             .kind = CHANGE_EDIT,
                                             .content = text_pack(text, 0, buffer)}};
-    race_ask_by(world, 0, CALL_EDIT, &edit, unix_ms);
+    const bool is_outlived = message_id_unix_ms(change) + 60 * 24 * HOUR_MS < unix_ms;
+    race_ask_by(world, 0, is_outlived ? CALL_LATE_EDIT : CALL_EDIT, &edit, unix_ms);
     race_settle(world);
 }
 
@@ -351,7 +360,7 @@ static void records_go_when_everybody_was_told_long_ago(void **state)
     for (uint16_t i = 0; i < RACE_NODES; i++) {
         assert_int_equal(rows_count(i, record_count), 0);
     }
-    /* A retry that was on its way all the time takes nobody's place. */
+    /* A retry that was on its way all the time takes nobody's place, and is told so. */
     message_edit(&message, &first, "second", race_unix_ms(world));
     check_shown("third");
 }

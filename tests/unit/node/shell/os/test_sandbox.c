@@ -352,7 +352,7 @@ static void the_target_of_a_linked_file_can_be_read(void **state)
     assert_true(can_write("run/list"));
     snprintf(linked, sizeof linked, "%s/link", folder);
     assert_int_equal(symlink("run/list", linked), 0);
-    own.revoked = linked;
+    own.revoked_path = linked;
     pretended_enter(&own, 2, 0, false);
     assert_rights("run", LANDLOCK_ACCESS_FS_READ_FILE | LANDLOCK_ACCESS_FS_READ_DIR);
 }
@@ -375,7 +375,7 @@ static void each_folder_gets_the_rights_that_it_needs_and_no_other_gets_any(void
         const uint64_t cut = version >= 3 ? CUT : 0;
         struct config own = config;
         own.backup_directory = version < 6 ? config.backup_directory : "";
-        own.revoked = version < 6 ? config.revoked : "";
+        own.revoked_path = version < 6 ? config.revoked_path : "";
         pretended_enter(&own, version, 0, false);
         assert_int_equal(kernel.handled[0], 0x3fff | cut);
         assert_int_equal(kernel.handled[1], 0);

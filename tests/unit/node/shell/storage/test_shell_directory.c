@@ -210,7 +210,7 @@ static void a_newer_format_is_left_alone(void **state)
     open_as("node_name: a\n" NODES, COLUMBA_OK, NULL);
     identity_write("{\"format\": 4}");
     open_as("node_name: a\n" NODES, ERR_NEWER_FORMAT, NULL);
-    assert_non_null(strstr(text, "a newer version (format 4; this version reads 23)"));
+    assert_non_null(strstr(text, "a newer version (format 4; this version reads 24)"));
 }
 
 static void a_damaged_identity_is_told(void **state)
