@@ -1,8 +1,10 @@
 #include "trust/revoked.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <sodium.h>
 #include <stdio.h>
+#include <unistd.h>
 
 #include "base/bytes.h"
 
@@ -189,26 +191,42 @@ void revoked_nodes_merge(struct revoked_nodes *nodes, struct slice bytes)
     }
 }
 
+/* A line that fills the buffer is no node's. */
+static void node_line_add(struct revoked_nodes *nodes, const char *text, size_t size)
+{
+    struct revocation row;
+    if (size < NODE_LINE_BYTES && size > strlen("node ") &&
+        memcmp(text, "node ", strlen("node ")) == 0 && line_read(slice_of(text, size), &row)) {
+        revocation_add(nodes, &row);
+    }
+}
+
+/* Without stdio, which the library lacks in browsers. */
 enum columba_error revoked_nodes_load(struct revoked_nodes *nodes, const char *path)
 {
-    char text[NODE_LINE_BYTES];
-    FILE *file = fopen(path, "re");
-    if (file == NULL) {
+    const int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0) {
         return errno == ENOENT ? COLUMBA_OK : ERR_IO;
     }
-    /* The rest of a long line is part of a user's name, which could look like a node's line. */
-    for (bool begins_line = true; fgets(text, sizeof text, file) != NULL;) {
-        struct revocation row;
-        if (begins_line && strncmp(text, "node ", strlen("node ")) == 0 &&
-            line_read(slice_of(text, strcspn(text, "\n")), &row)) {
-            revocation_add(nodes, &row);
+    char chunk[4096];
+    char line[NODE_LINE_BYTES];
+    size_t size = 0;
+    ssize_t count;
+    while ((count = read(fd, chunk, sizeof chunk)) > 0) {
+        for (ssize_t i = 0; i < count; i++) {
+            if (chunk[i] == '\n') {
+                node_line_add(nodes, line, size);
+                size = 0;
+            } else if (size < sizeof line) {
+                line[size++] = chunk[i];
+            }
         }
-        begins_line = strchr(text, '\n') != NULL;
     }
-    const int failure = ferror(file) ? errno : 0;
-    (void)fclose(file);
+    node_line_add(nodes, line, size);
+    const int failure = errno;
+    (void)close(fd);
     errno = failure;
-    return failure == 0 ? COLUMBA_OK : ERR_IO;
+    return count == 0 ? COLUMBA_OK : ERR_IO;
 }
 
 bool revoked_nodes_include(const struct revoked_nodes *nodes, const struct certificate *certificate)

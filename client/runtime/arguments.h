@@ -43,27 +43,28 @@ struct span_rule {
         "`" #pointer "` is given, but `" #length "` is 0: give its length, or leave it out",       \
     .without_pointer = "`" #pointer "` is NULL, but `" #length "` is not 0"
 
-/* The structs with spans that calls take directly. */
+/* The structs with spans that calls take directly. The phones' bundle renames only the symbols
+ * that a file spells out. */
 #define SPANNED_STRUCTS(X)                                                                         \
-    X(cas_change)                                                                                  \
-    X(conversation_new)                                                                            \
-    X(erase_order)                                                                                 \
-    X(import_message)                                                                              \
-    X(members_change)                                                                              \
-    X(message_column)                                                                              \
-    X(message_edit)                                                                                \
-    X(message_send)                                                                                \
-    X(record)                                                                                      \
-    X(row_changes)                                                                                 \
-    X(row_condition)                                                                               \
-    X(row_range)                                                                                   \
-    X(row_read)                                                                                    \
-    X(row_write)                                                                                   \
-    X(session_new)
+    X(cas_change, cas_change_spans)                                                                \
+    X(conversation_new, conversation_new_spans)                                                    \
+    X(erase_order, erase_order_spans)                                                              \
+    X(import_message, import_message_spans)                                                        \
+    X(members_change, members_change_spans)                                                        \
+    X(message_column, message_column_spans)                                                        \
+    X(message_edit, message_edit_spans)                                                            \
+    X(message_send, message_send_spans)                                                            \
+    X(record, record_spans)                                                                        \
+    X(row_changes, row_changes_spans)                                                              \
+    X(row_condition, row_condition_spans)                                                          \
+    X(row_range, row_range_spans)                                                                  \
+    X(row_read, row_read_spans)                                                                    \
+    X(row_write, row_write_spans)                                                                  \
+    X(session_new, session_new_spans)
 
-#define SPANS_DECLARE(name) extern const struct span_rule name##_spans[];
+#define SPANS_DECLARE(name, spans) extern const struct span_rule spans[];
 SPANNED_STRUCTS(SPANS_DECLARE)
-#define SPANS_SELECT(name) struct columba_##name : name##_spans,
+#define SPANS_SELECT(name, spans) struct columba_##name : (spans),
 #define SPANS_OF(pointer) _Generic(*(pointer), SPANNED_STRUCTS(SPANS_SELECT) default : NULL)
 
 /* These return NULL, or a static text that says why the arguments are rejected. */

@@ -130,7 +130,8 @@ class Chats:
         lines = [{"conversation": room, "sender": sender, "ts_ms": self.imported_ms + number,
                   "text": unique("history")} for number in range(5)]
         self.imported_ms += len(lines)
-        subprocess.run(["columba", "import", "-"], input="\n".join(map(json.dumps, lines)),
+        subprocess.run(["columba", "import", "-", "--readers", "both"],
+                       input="\n".join(map(json.dumps, lines)),
                        text=True, check=True, capture_output=True)
 
     def erase_user(self) -> None:

@@ -89,11 +89,11 @@ class Outbound(Case):
         self.assertIn(b"hello", self.server.requests["check"][-1])
         self.assertIn(b"fcm:invented", eventually(lambda: self.server.requests.get("push"))[0])
 
-    def test_only_messages_are_checked_by_default(self):
+    def test_conversations_and_messages_are_checked_by_default(self):
         self.as_ann("conversation", "create", "club", "--by", "ann", "--member", "ben")
         self.as_ann("send", "--from", "ann", "--to", "club", "hello")
         types = {json.loads(body)["type"] for body in self.server.requests["check"]}
-        self.assertEqual(types, {"check.send"})
+        self.assertEqual(types, {"check.conversation", "check.send"})
 
     def test_a_backup_reaches_its_bucket(self):
         run("columbactl", "backup", check=False)

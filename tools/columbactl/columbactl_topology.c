@@ -275,6 +275,12 @@ static struct columba_future *look(struct tool *tool, const char *node, const ch
     return asked;
 }
 
+/* Nodes reload during a change. */
+static bool was_cut_off(const struct columba_future *asked)
+{
+    return asked != NULL && columba_future_code(asked) == COLUMBA_ERROR_DISCONNECTED;
+}
+
 struct columba_future *topology_show(struct tool *tool, const char *node)
 {
     static const char *const show = "show";
@@ -287,7 +293,8 @@ struct columba_future *topology_show(struct tool *tool, const char *node)
             return asked;
         }
         const bool is_busy =
-            asked != NULL && strstr(columba_future_error(asked)->text, "is being read") != NULL;
+            was_cut_off(asked) ||
+            (asked != NULL && strstr(columba_future_error(asked)->text, "is being read") != NULL);
         columba_future_destroy(asked);
         if (!is_busy) {
             break;
@@ -576,7 +583,7 @@ struct columba_future *topology_abort(struct tool *tool, const char *node)
         if (asked != NULL) {
             (void)columba_future_wait(asked);
         }
-        if (looks == LOOKS_MAX || !is_too_early(asked)) {
+        if (looks == LOOKS_MAX || !(is_too_early(asked) || was_cut_off(asked))) {
             return asked;
         }
         nanosleep(&pause, NULL);

@@ -390,9 +390,10 @@ static void abort_run(const struct call *call)
     } else if (version > topology->version) {
         request_refuse(call->node, call->request, ERR_UNAVAILABLE, RING_ABORT_TOO_EARLY);
     } else if (version < topology->version) {
-        request_refuse(call->node, call->request, ERR_INVALID,
-                       "the ring has changed again, so nothing was aborted: see `columbactl "
-                       "topology show`");
+        request_refuse(
+            call->node, call->request, ERR_INVALID,
+            "the ring has changed again, perhaps by an earlier attempt to abort: see `columbactl "
+            "topology show`");
     } else if (is_dry(call)) {
         ring_plan(call->node, &take_back, call->request);
     } else {

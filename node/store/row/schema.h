@@ -126,7 +126,7 @@
     X(MESSAGE, PINNED, 8, LWW, 0, 16, NONE) /* who pinned it; empty: it was taken down */          \
     X(MESSAGE, KEPT, 9, MAX, 4, 4, BODY)    /* for how long: message_end.h */                      \
     X(MESSAGE, SETTER, 10, LWW, 16, 16, BODY) /* of an APPLICATION cell: column_setter.h */        \
-    X(PIN, PINNED, 1, LWW, 0, 16, NONE)     /* the same */                                         \
+    X(PIN, PINNED, 1, LWW, 0, 16, NONE)       /* the same */                                       \
     X(MARK, REACTION, 4, LWW, 0, REACTION_MARK_MAX_BYTES, NONE)                                    \
     X(MARK, HIDDEN, 7, LWW, 0, 0, NONE)                                                            \
     X(TALLY, TOTALS, 6, MAX, TOTALS_VERSION_BYTES, TOTALS_MAX_BYTES, NONE)                         \
