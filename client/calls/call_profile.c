@@ -14,7 +14,8 @@ static void set_submit(struct columba_future *future, const struct columba_profi
                                       .sets_display_name = change->display_name != NULL,
                                       .sets_avatar = change->avatar != NULL,
                                       .sets_fields = change->fields != NULL,
-                                      .sets_presence = change->sets_presence,
+                                      .sets_presence =
+                                          change->sets_presence || change->hides_presence,
                                       .consistency = future->consistency};
     if (!call_user(future, "user", change->user != NULL ? change->user : "", &set.user) ||
         !call_title(future, "display name", change->display_name, &set.display_name) ||

@@ -63,7 +63,15 @@ static void presence_fill(struct call *call, void *output)
 static struct columba_future *contact_start(struct call *call, const void *input)
 {
     const Columba__V1__SetContactRequest *request = input;
-    const enum columba_contact_rule rule = (enum columba_contact_rule)request->rule;
+    const enum columba_contact_rule rule =
+        request->rule == COLUMBA__V1__CONTACT_RULE__CONTACT_RULE_NONE
+            ? COLUMBA_CONTACT_UNSET
+            : (enum columba_contact_rule)request->rule;
+    input_require(call, request->rule != COLUMBA__V1__CONTACT_RULE__CONTACT_RULE_UNSPECIFIED,
+                  "give a `rule`, or CONTACT_RULE_NONE to remove it");
+    if (!input_is_valid(call)) {
+        return NULL;
+    }
     if (request->target_case == COLUMBA__V1__SET_CONTACT_REQUEST__TARGET_USER) {
         return columba_contact_set(call->client, call->claims.user, request->user, rule,
                                    &call->options.call);

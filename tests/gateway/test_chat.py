@@ -157,6 +157,10 @@ class Chat(Case):
             ann.call("ListContacts")["contacts"], [rule, {"rule": "CONTACT_RULE_ASKS"}]
         )
         self.assert_error(ben.ask("Send", toUser=ann.name, text="x"), 403, "permission_denied")
+        self.assert_error(ann.ask("SetContact", user=ben.name), 400, "invalid_argument")
+        self.assertIn(rule, ann.call("ListContacts")["contacts"])
+        ann.call("SetContact", user=ben.name, rule="CONTACT_RULE_NONE")
+        self.assertEqual(ann.call("ListContacts")["contacts"], [{"rule": "CONTACT_RULE_ASKS"}])
 
     def test_a_rate_limit_says_when_to_retry(self):
         ann = User(unique("ann"))
