@@ -141,7 +141,9 @@ static bool has_settings(const struct chat_conversation *conversation)
 }
 
 /* Settings follow at once, not as a step: to a second import the conversation is not new. */
-static void create_landed(struct flight *flight, struct columba_future *future, void *user)
+static struct columba_future *creation_request(struct import *import, size_t number, bool may_join);
+
+static void join_landed(struct flight *flight, struct columba_future *future, void *user)
 {
     struct job *job = user;
     struct import *import = job->import;
@@ -167,6 +169,18 @@ static void create_landed(struct flight *flight, struct columba_future *future, 
 }
 
 /* Takes the future over, and waits for room. */
+/* A repeated import resumes. A stranger's conversation gives another error. */
+static void create_landed(struct flight *flight, struct columba_future *future, void *user)
+{
+    struct job *job = user;
+    if (columba_future_code(future) != COLUMBA_ERROR_ALREADY_EXISTS) {
+        join_landed(flight, future, job);
+    } else if (!flight_submit(flight, creation_request(job->import, job->conversation, true), 0,
+                              join_landed, job)) {
+        job_drop(job->import, job);
+    }
+}
+
 static void submit(struct import *import, struct columba_future *future, size_t bytes,
                    size_t conversation, uint64_t weight, flight_landed landed)
 {
@@ -214,9 +228,14 @@ static uint64_t created_at(const struct chat_conversation *conversation)
     return at_ms != 0 ? at_ms : (uint64_t)time(NULL) * 1000;
 }
 
-static void create_conversation(struct import *import, size_t number, const char **names)
+/* NULL: no memory. */
+static struct columba_future *creation_request(struct import *import, size_t number, bool may_join)
 {
     const struct chat_conversation *conversation = &import->log->conversations[number];
+    const char **names = calloc(conversation->member_count + 1, sizeof(*names));
+    if (!names) {
+        return NULL;
+    }
     size_t count = 0;
     if (conversation->owner) {
         names[count++] = conversation->owner;
@@ -242,10 +261,12 @@ static void create_conversation(struct import *import, size_t number, const char
         .member_count = count,
         .kind = conversation->settings.kind,
         .created_at_ms = created_at(conversation),
-        .may_join = import->plan->access.choice != IMPORT_READERS_ASK,
+        .may_join = may_join,
     };
-    submit(import, columba_conversation_create(import->flight->client, &create, NULL),
-           count * COLUMBA_ID_TEXT_BYTES, number, 1, create_landed);
+    struct columba_future *future =
+        columba_conversation_create(import->flight->client, &create, NULL);
+    free((void *)names);
+    return future;
 }
 
 static void lookup_landed(struct flight *flight, struct columba_future *future, void *user)
@@ -282,14 +303,10 @@ static void create_conversations(struct import *import)
         if (import->has_failed[i]) {
             continue;
         }
-        const char **names = calloc(import->log->conversations[i].member_count + 1, sizeof(*names));
-        if (!names) {
-            tool_say(import->tool, "out of memory");
-            import->is_aborted = true;
-            break;
-        }
-        create_conversation(import, i, names);
-        free((void *)names);
+        const bool may_join = import->plan->access.choice != IMPORT_READERS_ASK;
+        submit(import, creation_request(import, i, may_join),
+               import->log->conversations[i].member_count * COLUMBA_ID_TEXT_BYTES, i, 1,
+               create_landed);
     }
     step_end(import);
 }

@@ -226,16 +226,6 @@ static void calls_wait(struct live *live, size_t calls_max)
     }
 }
 
-static void created(struct flight *flight, struct columba_future *future, void *user)
-{
-    struct live *live = user;
-    (void)flight;
-    if (columba_future_code(future) != COLUMBA_ERROR_OK) {
-        tool_say_error(live->tool, "creating a conversation", columba_future_error(future));
-        live->is_aborted = true;
-    }
-}
-
 /* Whoever was told to have read something in the file has read nothing here. */
 static void conversation_create(struct live *live, struct chat_conversation *conversation)
 {
@@ -246,18 +236,22 @@ static void conversation_create(struct live *live, struct chat_conversation *con
     }
     /* With a date it is an import, which brings back nobody who was removed. */
     const uint64_t created_at_ms = live->options.admits_senders ? 0 : (uint64_t)time(NULL) * 1000;
-    const struct columba_conversation_new create = {
-        .name = conversation->name,
-        .members = conversation->member_count > 0 ? names : NULL,
-        .member_count = conversation->member_count,
-        .created_at_ms = created_at_ms,
-        .may_join = live->options.admits_senders};
-    if (!names ||
-        !flight_submit(&live->flight, columba_conversation_create(client_of(live), &create, NULL),
-                       0, created, live)) {
-        tool_say(live->tool, "out of memory");
-        live->is_aborted = true;
+    struct columba_conversation_new create = {.name = conversation->name,
+                                              .members =
+                                                  conversation->member_count > 0 ? names : NULL,
+                                              .member_count = conversation->member_count,
+                                              .created_at_ms = created_at_ms,
+                                              .may_join = live->options.admits_senders};
+    struct columba_future *future =
+        names ? columba_conversation_create(client_of(live), &create, NULL) : NULL;
+    /* A stranger's conversation gives another error. */
+    if (future && columba_future_wait(future) == COLUMBA_ERROR_ALREADY_EXISTS) {
+        columba_future_destroy(future);
+        create.may_join = true;
+        future = columba_conversation_create(client_of(live), &create, NULL);
     }
+    live->is_aborted |= !tool_wait(live->tool, future, "creating a conversation");
+    columba_future_destroy(future);
     free((void *)names);
 }
 
@@ -265,9 +259,7 @@ static void conversations_create(struct live *live)
 {
     for (size_t i = 0; i < live->log->conversation_count && !live->is_aborted; i++) {
         conversation_create(live, &live->log->conversations[i]);
-        calls_wait(live, CALLS_MAX);
     }
-    calls_wait(live, 0);
 }
 
 /* What is there already, also of an earlier replay, is read and does not count. */

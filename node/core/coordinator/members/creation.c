@@ -46,10 +46,13 @@ static bool resembles_retry(const struct act *act, const struct members_load *lo
 }
 
 /* Whether a user whom the act does not name has created the conversation, and may still read it. */
-static bool is_strangers(struct act *act, const struct members_load *load, struct slice creation)
+static bool is_strangers(const struct act *act, const struct members_load *load)
 {
-    struct id creator;
-    memcpy(creator.bytes, creation.data, ID_BYTES);
+    struct cell creation;
+    struct id creator = {};
+    if (row_find(load->row, COLUMN_CONVERSATION_CREATION, &creation)) {
+        memcpy(creator.bytes, creation.value.data, ID_BYTES);
+    }
     if (id_is_zero(&creator) || act_subject_find(act, &creator) != nullptr) {
         return false;
     }
@@ -75,30 +78,31 @@ enum creation_match creation_match(const struct core *core, const struct op *op)
                 : resembles_retry(act, op->load))) {
         return CREATION_IS_RETRY;
     }
-    if (act_is_of_the_past(act) && creation->if_exists != IF_EXISTS_JOIN) {
-        return has_id && is_strangers(op->act, op->load, stored.value) ? CREATION_CONFLICTS
-                                                                       : CREATION_JOINS;
-    }
     if (creation->if_exists != IF_EXISTS_UNSAID) {
         return creation->if_exists == IF_EXISTS_JOIN ? CREATION_JOINS : CREATION_CONFLICTS;
     }
-    /* Protocol 21 repeats the request for each thousand members. */
+    /* Protocol 21 repeats the request to resume an import, and for each thousand members. */
     const bool is_own = has_id ? memcmp(stored.value.data, act->actor.bytes, ID_BYTES) == 0
                                : core->format < CREATION_ID_SINCE;
-    return is_own ? CREATION_JOINS : CREATION_CONFLICTS;
+    const bool resumes = act_is_of_the_past(act) && !is_strangers(act, op->load);
+    return is_own || resumes ? CREATION_JOINS : CREATION_CONFLICTS;
 }
 
 void creation_refuse(struct core *core, struct op *op)
 {
+    /* An importer continues after ALREADY_EXISTS, but must not do so here. */
+    if (act_is_of_the_past(op->act) && is_strangers(op->act, op->load)) {
+        op_refuse(core, op, ERR_NOT_ALLOWED,
+                  "a user whom the import does not name has created a conversation with this name, "
+                  "and would read it: import under another name, or pass --readers");
+        return;
+    }
     /* Protocol 21 has no number for ALREADY_EXISTS. */
     op_refuse(core, op,
               op->act->creation.if_exists == IF_EXISTS_UNSAID ? ERR_NOT_ALLOWED
                                                               : ERR_ALREADY_EXISTS,
-              act_is_of_the_past(op->act)
-                  ? "a user whom the import does not name has created a conversation with this "
-                    "name, and would read it: import under another name, or pass --readers"
-                  : "a conversation with this name already exists: choose another name, have one "
-                    "generated, or add members to the existing one");
+              "a conversation with this name already exists: choose another name, have one "
+              "generated, or add members to the existing one");
 }
 
 /* ---- a name that seems free ---- */
@@ -145,8 +149,7 @@ static void claim_decided(struct core *core, struct op *op)
 {
     const struct claim *claim = op->request;
     const struct message_register_state *told = &claim->wish.told;
-    const bool must_be_new =
-        op->act->creation.if_exists == IF_EXISTS_FAIL && !act_is_of_the_past(op->act);
+    const bool must_be_new = op->act->creation.if_exists == IF_EXISTS_FAIL;
     op->may_be_applied = claim->may_be_applied;
     if (op->status.error == COLUMBA_OK &&
         (!slice_equal(told->value, claim->wish.change.value) ||

@@ -3,8 +3,7 @@
  *
  * A name that exists: the conversation's row has the id of its creation, which follows from the
  * creator, the call's time and the members. A retry has the same id, and succeeds without a write.
- * Any other creation fails, unless it asks to join. An import continues a conversation without
- * asking, unless its creator is a member whom the import does not name.
+ * Any other creation fails, unless it asks to join.
  *
  * A name that seems free: each of two creations finds it free as long as the other has not written.
  * They agree in a register that follows from the conversation's id, holds the first one's owner,
