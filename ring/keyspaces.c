@@ -36,7 +36,7 @@ static enum columba_error create(const struct ring_change *change, struct arena 
         memcpy(others, spec->others, spec->other_count * sizeof(*others));
     }
     /* The names of dropped keyspaces are not kept, so after any drop this may be one of them. */
-    const bool has_dropped = spec->keyspace_last > spec->other_count;
+    const bool has_dropped = spec->keyspace_last > spec->other_count || change->is_restored;
     others[spec->other_count++] = (struct topology_keyspace){
         .name = change->name,
         .number = number,

@@ -72,6 +72,7 @@ struct ring_change {
     enum consistency write;
     bool sets_retention; /* KEYSPACE_…: of what is sent there … */
     uint32_t retention_s;
+    bool is_restored;    /* KEYSPACE_CREATE: so the ring may have forgotten a drop */
     uint64_t created_ms; /* KEYSPACE_CREATE: the Unix time now; 0: it cannot be stored yet */
 };
 

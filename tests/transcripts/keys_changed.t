@@ -15,6 +15,11 @@ Keys are revoked and replaced.
   user zoe <now_ms>:<key1>
   service ada <now_ms>
 
+A list in a folder without keys would reach no node.
+
+  $ mkdir ../elsewhere; (cd ../elsewhere; briefly columbactl keys revoke user zoe; ls)
+  [1] columbactl: this folder has no cluster.key or cluster.revoked: name the folder of the keys with --in
+
 Nodes take 10000 lines. What is not in the list is not said to be revoked.
 
   $ yes '#' | head -9999 >cluster.revoked; briefly columbactl keys revoke user ada

@@ -236,6 +236,18 @@ static bool list_is_full(const char *path, bool *out_is_line_open)
     return lines >= REVOKED_MAX;
 }
 
+static bool holds_keys(struct tool *tool, const char *directory)
+{
+    static const char *const endings[] = {"key", "revoked"};
+    char path[PATH_MAX];
+    bool holds = false;
+    for (size_t i = 0; i < sizeof(endings) / sizeof(*endings) && !holds; i++) {
+        holds = identity_file_path(tool, directory, "cluster", endings[i], path) &&
+                access(path, F_OK) == 0;
+    }
+    return holds;
+}
+
 /* A line more in the list that nodes are given (trust/revoked.h). */
 static enum tool_exit somebody_revoke(struct tool *tool, const struct keys *keys,
                                       enum certificate_kind kind)
@@ -248,6 +260,10 @@ static enum tool_exit somebody_revoke(struct tool *tool, const struct keys *keys
     }
     if (!identity_file_path(tool, keys->directory, "cluster", "revoked", path)) {
         return TOOL_FAILED;
+    }
+    if (keys->directory == NULL && !holds_keys(tool, NULL)) { /* no node would read the list */
+        return tool_wrong(tool, "this folder has no cluster.key or cluster.revoked: name the "
+                                "folder of the keys with --in");
     }
     bool is_line_open; /* an editor has left the last one without its end */
     if (list_is_full(path, &is_line_open)) {

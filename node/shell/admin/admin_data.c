@@ -171,7 +171,14 @@ void backup_run(const struct call *call)
         if (root_take(call, &copying)) {
             backups_list(call, copying.root);
         }
+    } else if (makes && call->node->clock_watch.is_wrong) {
+        request_refuse(call->node, call->request, ERR_UNAVAILABLE,
+                       "this node's clock is wrong, so it would misdate the backup and remove "
+                       "recent ones: correct the clock");
     } else if (makes) {
+        if (!call->node->clock_watch.is_confirmed) { /* it cannot tell which backups are old */
+            copying.keep = UINT32_MAX;
+        }
         if (root_take(call, &copying) && name_take(call, 2, &copying) &&
             !refused_beside(call, TASK_BACKUP)) {
             answer_task(call, copying_backup(call->node, &copying));

@@ -125,6 +125,7 @@ void keyspace_run(const struct call *call)
     } else if (has_pairs && call_says(call, 0, "create")) {
         if (call->node->directory.formats.active >= KEYSPACE_CREATED_SINCE) {
             change.created_ms = call->node->turn.unix_ms;
+            change.is_restored = json_object_get(call->node->directory.record, "restored") != NULL;
         }
         change_run(call, &change);
     } else if (has_pairs && count > 2 && call_says(call, 0, "alter")) {

@@ -209,6 +209,10 @@ static void only_one_that_follows_a_drop_is_dated(void **state)
     assert_int_equal(document_decode(written, &arena, &read), COLUMBA_OK);
     assert_int_equal(read.others[0].created_ms, 300);
     topology_destroy(topology);
+    create.is_restored = true;
+    topology = changed(three_nodes(), &create);
+    assert_int_equal(topology->keyspaces[1].created_ms, 300);
+    topology_destroy(topology);
 }
 
 /* ---- replicas of its own ---- */
