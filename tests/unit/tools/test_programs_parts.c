@@ -425,7 +425,7 @@ static void a_file_that_cannot_be_closed_is_not_written(void **state)
     fault_set("fclose", 1, EDQUOT);
     ended(command("export garden -o copy"), 2, "copy is not written");
     fault_set("fclose", 1, EDQUOT);
-    ended(ctl_command("keys revoke user ada"), 2, "cluster.revoked: Disk quota exceeded");
+    ended(ctl_command("keys revoke user ada --in ."), 2, "cluster.revoked: Disk quota exceeded");
 }
 
 static void all_files_of_both_devices_are_sealed_up_to_the_first_that_cannot_be(void **state)
