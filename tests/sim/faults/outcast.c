@@ -87,7 +87,7 @@ static struct message send_of(struct outcast *outcast)
     const struct content content = {.type = CONTENT_TYPE_TEXT,
                                     .sender = slice_of_text(outcast->name)};
     content_encode(&content, outcast->content);
-    return REQUEST(SEND, send, conversation_id(outcast),
+    return REQUEST(SEND, send, .conversation = conversation_id(outcast),
                    message_id_make(caller_unix_ms(&outcast->user), outcast->requests, &user),
                    slice_of(outcast->content, content_size(&content)), outcast->level);
 }

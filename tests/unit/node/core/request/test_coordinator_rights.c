@@ -195,7 +195,8 @@ static void no_request_of_a_user_is_served_without_a_quorum_at_any_level(void **
         }
         world_begin();
         done(N1, creating("club", "ann", "ann ben cy"));
-        done(N1, ASKING(DEVICE_SET, device_set, TEXT("ann"), TEXT("lost"), TEXT("token")));
+        done(N1, ASKING(DEVICE_SET, device_set, TEXT("ann"), TEXT("lost"), TEXT("token"),
+                        .consistency = 0));
         const struct message hello = done(N1, sending("club", "ann", "hello"));
         speak_as("ann");
         struct message request = sample_of(types[i], &hello);

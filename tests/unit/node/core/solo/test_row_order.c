@@ -60,7 +60,7 @@ static struct message *write_make(enum shape shape, const char *value, uint64_t 
 /* The names and values of the row's columns, without their timestamps. */
 static struct slice row_shown(void)
 {
-    const struct message *page = ask(MESSAGE(WIDE_READ, .wide_read = {ROWS, TEXT("key")}));
+    const struct message *page = ask(MESSAGE(WIDE_READ, .wide_read = {ROWS, .from = TEXT("key")}));
     struct writer writer = writer_with(KIB);
     struct reader reader =
         reader_of(page->wide_page.row_count > 0 ? page->wide_page.rows->columns : NOTHING);

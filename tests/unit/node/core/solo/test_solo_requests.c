@@ -173,7 +173,8 @@ static void stamping_is_refused(enum columba_error error)
 static void a_node_whose_clock_no_majority_has_confirmed_stamps_nothing(void **state)
 {
     (void)state;
-    const struct message read = {.type = MESSAGE_HISTORY_READ, .history_read = {CLUB}};
+    const struct message read = {.type = MESSAGE_HISTORY_READ,
+                                 .history_read = {.conversation = CLUB}};
     samples_make(0);
     solo.config.compares_clocks = true;
     solo_start();
