@@ -162,11 +162,17 @@ static bool is_believable(const struct gossip *gossip, uint64_t held, uint64_t i
            incarnation <= held + GOSSIP_INCARNATION_RAISES;
 }
 
+static bool is_far_ahead(const struct gossip *gossip, uint64_t incarnation)
+{
+    uint64_t unix_ms = gossip_clocks_unix_ms(&gossip->clocks, gossip->now_ms);
+    return !is_believable(gossip, unix_ms + GOSSIP_INCARNATION_AHEAD_MS, incarnation);
+}
+
 void gossip_judge_own(struct gossip *gossip)
 {
     struct gossip_row *self = gossip_row(gossip, gossip->self);
     uint64_t unix_ms = gossip_clocks_unix_ms(&gossip->clocks, gossip->now_ms);
-    if (!is_believable(gossip, unix_ms + GOSSIP_INCARNATION_AHEAD_MS, self->incarnation)) {
+    if (is_far_ahead(gossip, self->incarnation)) {
         /* We began by a clock that was far ahead, and is not any more. */
         self->generation = unix_ms;
         self->state_generation = self->generation;
@@ -206,7 +212,11 @@ static void judge_self(struct gossip *gossip, const struct gossip_record *record
 static void judge_member(struct gossip *gossip, uint16_t slot, const struct gossip_record *record)
 {
     struct gossip_row *row = gossip_row(gossip, slot);
-    if (record->incarnation < row->incarnation) {
+    /* What was accepted while our clock was ahead too, its member can neither believe nor refute.
+     */
+    const bool is_void =
+        is_far_ahead(gossip, row->incarnation) && !is_far_ahead(gossip, record->incarnation);
+    if (record->incarnation < row->incarnation && !is_void) {
         return;
     }
     if (record->incarnation == row->incarnation && record->status <= row->status) {

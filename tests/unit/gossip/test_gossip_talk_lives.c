@@ -117,6 +117,16 @@ static void a_state_belongs_to_a_life_however_often_that_has_refuted(void **stat
     }
 }
 
+static void a_death_that_was_accepted_by_a_clock_far_ahead_yields_to_a_present_life(void **state)
+{
+    (void)state;
+    tell(1, life_of(2, GOSSIP_ALIVE, 2 * NETWORK_UNIX_MS, 0, 0));
+    tell(1, life_of(2, GOSSIP_DEAD, 2 * NETWORK_UNIX_MS, 0, 0));
+    gossip_wall(gossip, now_ms, NETWORK_UNIX_MS);
+    tell(1, life_of(2, GOSSIP_ALIVE, NETWORK_UNIX_MS, 0, 0));
+    assert_true(member(2).status == GOSSIP_ALIVE && member(2).incarnation == NETWORK_UNIX_MS);
+}
+
 static void who_began_by_a_clock_far_ahead_comes_back_to_the_time_with_its_state(void **state)
 {
     (void)state;
@@ -727,6 +737,7 @@ int test_gossip_talk_lives(void)
         TEST(it_goes_above_whatever_of_itself_would_win_and_stays_else),
         TEST(of_another_the_higher_record_wins_and_each_turn_is_told_and_counted),
         TEST(a_state_belongs_to_a_life_however_often_that_has_refuted),
+        TEST(a_death_that_was_accepted_by_a_clock_far_ahead_yields_to_a_present_life),
         TEST(who_began_by_a_clock_far_ahead_comes_back_to_the_time_with_its_state),
         TEST(it_probes_and_exchanges_once_an_interval_and_catches_nothing_up),
         TEST(a_broken_connection_has_only_the_living_probed_and_only_by_who_stays),
