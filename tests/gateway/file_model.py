@@ -72,7 +72,9 @@ class Model(FileCase):
         return done
 
     def ledger(self, user: User) -> dict[bytes, int]:
-        files = user.call("ListFiles").get("files", [])
+        # An erasure unlinks the user's devices, so a new one asks.
+        asker = user if user in self.users else User(user.name, did=unique("device"))
+        files = asker.call("ListFiles").get("files", [])
         return {uuid.UUID(file["id"]).bytes: int(file["quotaBytes"]) for file in files}
 
     # ---- steps ----

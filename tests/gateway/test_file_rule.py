@@ -397,5 +397,6 @@ class Export(RuleCase):
             self.ben.call("Delete", url=self.url, **copy)
             self.assertEqual([key for key in bucket.objects if f"/{folder}/" in f"/{key}"], [])
             run("columbactl", *target, "erase", "user", self.ann.name, "--messages", "--yes")
-            self.assertEqual(self.listed(self.ann), [])
+            # The erasure has unlinked her phone.
+            self.assertEqual(self.listed(User(self.ann.name, did="new")), [])
             self.assertIsNone(Device(self.ben, self.url).read(attachment))
