@@ -9,6 +9,7 @@
 #include "node/core/coordinator/levels.h"
 #include "node/core/coordinator/message_row.h"
 #include "node/core/coordinator/read/read.h"
+#include "node/core/machine/clock.h"
 #include "node/core/state.h"
 #include "node/core/task/cleanup/garbage.h"
 #include "node/core/task/delivery/act_overridden.h"
@@ -365,11 +366,17 @@ static bool takeover_begin(struct core *core, const struct outbox_entry *entry)
     return true;
 }
 
+/* A takeover judges by this node's clock whether the message has expired, and tells every member
+ * for good. Until the clock is confirmed, the other replicas take over. */
+static bool takeover_may_begin(const struct core *core)
+{
+    return clock_may_stamp(core) && core->takeovers.under_way < takeovers_at_once(core);
+}
+
 void takeover_tick(struct core *core)
 {
     struct outbox_entry *entry;
-    while (core->takeovers.under_way < takeovers_at_once(core) &&
-           (entry = outbox_try_next(core)) != NULL) {
+    while (takeover_may_begin(core) && (entry = outbox_try_next(core)) != NULL) {
         if (!takeover_begin(core, entry)) {
             outbox_pause(core, entry);
         }
@@ -378,6 +385,5 @@ void takeover_tick(struct core *core)
 
 uint64_t takeover_next_due_ms(const struct core *core)
 {
-    bool has_room = core->takeovers.under_way < takeovers_at_once(core);
-    return has_room ? outbox_next_due_ms(&core->outbox) : UINT64_MAX;
+    return takeover_may_begin(core) ? outbox_next_due_ms(&core->outbox) : UINT64_MAX;
 }

@@ -3,6 +3,7 @@
 
 #include "node/core/replica/outbox.h"
 #include "node/core/state.h"
+#include "node/core/task/delivery/takeover.h"
 #include "proto/happening.h"
 #include "solo_hindrance.h"
 
@@ -95,6 +96,25 @@ static void pushes_have_their_part_of_the_room(void **state)
         assert_true(push_add(i));
     }
     assert_false(push_add(CAPACITY));
+}
+
+static void a_takeover_waits_for_a_confirmed_clock(void **state)
+{
+    (void)state;
+    small_start();
+    assert_peer_asked(write_with_entry("club", 1), COLUMBA_OK);
+    struct event judged = {.type = EVENT_CLOCK,
+                           .clock_judged = {.is_trusted = true, .lacks_majority = true}};
+    solo_step(&judged);
+    time_is(solo.now_ms + DELAY_MS);
+    solo_step(&(struct event){.type = EVENT_TICK});
+    assert_int_equal(solo_counters().takeovers, 0);
+    assert_true(takeover_next_due_ms(solo.core) == UINT64_MAX);
+
+    judged.clock_judged.lacks_majority = false;
+    solo_step(&judged);
+    solo_step(&(struct event){.type = EVENT_TICK});
+    assert_int_equal(solo_counters().takeovers, 1);
 }
 
 static void tries_come_ever_later_up_to_a_point_and_hold_up_no_push(void **state)
@@ -360,6 +380,7 @@ int test_solo_outbox(void)
         TEST(a_hint_leaves_half_of_the_room_to_clients),
         TEST(an_entry_of_a_range_that_has_not_moved_holds_up_no_cleaning),
         TEST(pushes_have_their_part_of_the_room),
+        TEST(a_takeover_waits_for_a_confirmed_clock),
         TEST(tries_come_ever_later_up_to_a_point_and_hold_up_no_push),
         TEST(a_try_that_found_no_room_is_none_and_all_rest_for_a_moment),
         TEST(what_is_no_row_of_an_outbox_is_passed_over),
