@@ -122,7 +122,8 @@ class Rows(Case):
         self.assertNotIn(table, paged("ListTables", "tables"))
 
     def test_bad_input_gets_a_reason(self) -> None:
-        for fields, words in [({"columns": [{"nam": "a"}]}, "no field"), ({"row": ""}, "row: is empty"),
+        for fields, words in [({"columns": [{"nam": "a"}]}, "no field"),
+                              ({"row": ""}, "row: is empty"),
                               ({"columns": [None]}, "object"), ({"stamp": -1}, "negative"),
                               ({"columns": [{"name": "a", "rule": 9}]}, "rule"),
                               ({"columns": [column("a", "x" * 65537)]}, "65536"),

@@ -97,7 +97,8 @@ class DevicesTest(Case):
         laptop.link()
         linked = time.time()
         laptop.call("UnlinkDevice", device="stolen")
-        for refreshed in ({"auth_time": before}, {"fva": [10, -1]}, {"fva": [0, -1], "iat": linked + 59},
+        for refreshed in ({"auth_time": before}, {"fva": [10, -1]},
+                          {"fva": [0, -1], "iat": linked + 59},
                           {"iat": time.time()}, {"iat": None}, {"auth_time": "now"}):
             self.assert_out(Installation(name, "new", **refreshed), "UNTRUSTED", "sign in again")
         self.assert_out(spare, "UNTRUSTED", "sign in again")
