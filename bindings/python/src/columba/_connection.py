@@ -27,7 +27,6 @@ from ._native import (
     struct,
     to_error,
     to_str,
-    to_str,
     to_uuid,
 )
 

@@ -209,7 +209,8 @@ class Rows(Connection):
         """Writes a dict of values or a list of Column, and returns the write timestamp.
 
         Other columns stay, unless `replace` is set. To repeat a failed write without undoing a
-        later one, pass Error.stamp. With `stamp`, a write that loses to a later one raises TOO_LATE.
+        later one, pass Error.stamp. With `stamp`, a write that loses to a later one raises
+        TOO_LATE.
         """
         write = c_write(table, partition, row, columns, replaces=replace, stamp=stamp)
         return int(await self._fetch(lib.columba_future_stamp, lib.columba_row_put, write))

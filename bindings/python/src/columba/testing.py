@@ -75,7 +75,7 @@ class Cluster:
 
     def run(self, *command: str) -> str:
         """Returns the output of a program, as in run("columba-cluster", "kill", "1")."""
-        inherited = {name: value for name, value in os.environ.items() if name != "COLUMBA_KEYSPACE"}
+        inherited = {key: value for key, value in os.environ.items() if key != "COLUMBA_KEYSPACE"}
         done = subprocess.run(command, env=inherited | self.environment, capture_output=True,
                               text=True, check=False)
         if done.returncode != 0:

@@ -47,7 +47,6 @@ struct erase_sweep {
     uint64_t bytes_per_s;      /* 0: not paced */
     struct token_ranges *held; /* collects where the subjects' data is or was; may be NULL */
 
-    bool is_busy; /* a step, or another operation of the owner, is in flight */
     uint64_t due_ms;
     uint64_t unpaced_bytes;
     struct pacer pacer;
@@ -57,6 +56,7 @@ struct erase_sweep {
     uint32_t chunk_rows;
     struct slice unswept; /* its rows from `next` on; empty: the next step reads */
 
+    bool is_busy; /* a step, or another operation of the owner, is in flight */
     bool has_found;
     bool has_traces;   /* of a subject, other than the mark that this erasure has written */
     bool has_messages; /* of a subject, whether or not they were erased before */
