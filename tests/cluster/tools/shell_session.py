@@ -14,7 +14,7 @@ from pathlib import Path
 
 PATIENCE_S = 120
 PROMPT = "columba> "
-CTRL_C, CTRL_D, UP = "\x03", "\x04", "\x1b[A"
+CTRL_C, CTRL_D, CTRL_Z, UP = "\x03", "\x04", "\x1a", "\x1b[A"
 
 
 def script(lines, *options):
@@ -98,13 +98,13 @@ class Terminal(unittest.TestCase):
         self.process = None
         self.start()
 
-    def start(self):
+    def start(self, command=("columba", "shell")):
         environment = {**os.environ, "TERM": "xterm", "XDG_STATE_HOME": str(self.home),
                        "XDG_DATA_HOME": str(self.home / "data")}
         self.process, self.terminal = pty.fork()
         if self.process == 0:
             termios.tcsetwinsize(0, (24, 200))
-            os.execvpe("columba", ["columba", "shell"], environment)
+            os.execvpe(command[0], command, environment)
         self.unread = b""
         return self.expect(PROMPT)
 
@@ -152,6 +152,27 @@ class Terminal(unittest.TestCase):
         self.assertIn("bob", self.enter("conversation members garden"))
         self.assertEqual(connections_of(self.process), first)
         self.leave()
+
+    def test_ctrl_c_discards_the_line_after_a_suspension(self):
+        self.leave()
+        self.start(["bash", "-m", "-c", "columba shell; echo suspended; fg"])
+        self.press("ab")
+        self.expect("ab")
+        self.press(CTRL_Z)
+        self.expect("suspended")
+        self.expect(PROMPT)
+        self.press("z")
+        self.expect("z")
+        self.press(CTRL_C)
+        self.expect("^C")
+        self.expect(PROMPT)
+        self.assertIn("1 of 1", self.enter("ping"))
+        self.leave()
+
+    def test_a_tab_in_quotes_is_text_and_ctrl_arrows_move_by_words(self):
+        self.enter("row put t tabs r 'a=x\ty'")
+        self.assertIn(r'"x\ty"', self.enter("row get t tabs r --format json"))
+        self.assertIn("23 of 23", self.enter("ping --count 3\x1b[1;5D2\x1b[1;5C "))
 
     def test_ctrl_c_ends_a_command_that_has_no_handler(self):
         self.press("send --from ann --to garden -\r")

@@ -61,6 +61,10 @@ static unsigned char tab_pressed(EditLine *line_editor, int key)
     while (start > line->buffer && start[-1] != ' ') {
         start--;
     }
+    /* Within quotes there is nothing to complete, and the tab may have been pasted. */
+    if (words_split(&editor->words, line->buffer, (size_t)(line->cursor - line->buffer)) != NULL) {
+        return el_insertstr(line_editor, "\t") == 0 ? CC_REFRESH : CC_ERROR;
+    }
     if (words_split(&editor->words, line->buffer, (size_t)(start - line->buffer)) != NULL) {
         return CC_ERROR;
     }
@@ -106,6 +110,11 @@ static void editor_configure(struct editor *editor)
     el_set(line_editor, EL_BIND, "^R", "em-inc-search-prev", NULL);
     el_set(line_editor, EL_BIND, "^W", "ed-delete-prev-word", NULL);
     el_set(line_editor, EL_BIND, "\\e[3~", "ed-delete-next-char", NULL);
+    el_set(line_editor, EL_BIND, "\\e[1;5D", "ed-prev-word", NULL);
+    el_set(line_editor, EL_BIND, "\\e[1;5C", "em-next-word", NULL);
+    /* At the prompt Ctrl-C is a key. As a signal it would end the worker, and the connection with
+     * it. libedit has to know, because it sets its modes again after Ctrl-Z. */
+    el_set(line_editor, EL_SETTY, "-d", "intr=", "-intr", NULL);
 }
 
 struct editor *editor_create(struct tool *shell)
@@ -144,18 +153,11 @@ void editor_destroy(struct editor *editor)
     free(editor);
 }
 
-/* At the prompt Ctrl-C is a key. As a signal it would end the worker, and the connection with it.
- */
 static void terminal_prepare(const struct editor *editor)
 {
-    struct termios modes;
     /* A command that was interrupted at a passphrase leaves the echo off. */
     tcsetattr(STDIN_FILENO, TCSANOW, &editor->modes);
     el_set(editor->line_editor, EL_PREP_TERM, 1);
-    if (tcgetattr(STDIN_FILENO, &modes) == 0 && (modes.c_lflag & ICANON) == 0) {
-        modes.c_cc[VINTR] = _POSIX_VDISABLE;
-        tcsetattr(STDIN_FILENO, TCSANOW, &modes);
-    }
 }
 
 static void line_remember(struct editor *editor)
