@@ -308,14 +308,22 @@ static bool is_event(const char *text)
 /* Others are about nobody, or come from a server. `text` starts where the nick would. */
 static bool is_status(const char *text)
 {
-    if (text[0] == '*' || fnmatch("-?( *)", text, FNM_EXTMATCH) == 0) {
-        return true;
+    static const char *const forms[] = {
+        "@([*]*|-|- *)", "@(Now talking [io]n|Topic for|Channel|Cannot join) [#&]*",
+        "@(Topic is '|Set by * on |Disconnected [(]|Loaded log from |Joins: |Parts: |Quits: )*",
+        "You @(are now|have left channel|have been kicked from|have been invited to) *",
+        "@(Looking up *.|Connecting to *.|Connected. Now logging in|Connection failed [(])*",
+        "@(Capabilities @(supported|requested|acknowledged)|Notify|Ping reply from *): *",
+        "@(Received a CTCP|DCC @(SEND|RECV|CHAT)|SASL authentication|Cannot send to) *",
+        /* The lines of a WHOIS reply. */
+        "[[]+([! ])] @(End of WHOIS|[(]*@*[)]:|idle [0-9]|?([@+%~])[#&]|+([! ]).+([! ]) :)*",
+        "[[]+([! ])] is @(logged in as|away [(]|using a secure|connecting from|an IRC)*"};
+    for (size_t i = 0; i < sizeof(forms) / sizeof(forms[0]); i++) {
+        if (fnmatch(forms[i], text, FNM_EXTMATCH) == 0) {
+            return true;
+        }
     }
-    return fnmatch("@(Now talking [io]n [#&]|Topic for [#&]|Topic is '|Set by * on |Channel "
-                   "[#&]|You are now known as |You have left channel |Disconnected [(]|Loaded log "
-                   "from |Joins: |Parts: |Quits: |Looking up *.|Connecting to *.|Connected. Now "
-                   "logging in|Capabilities @(supported|requested|acknowledged): )*",
-                   text, FNM_EXTMATCH) == 0;
+    return false;
 }
 
 /* Nick and text of what stands behind a stamp; an action is "/me …". False: it is no message. */

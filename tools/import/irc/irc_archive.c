@@ -1,5 +1,6 @@
 #include "tools/import/irc/irc_archive.h"
 
+#include <ctype.h>
 #include <fnmatch.h>
 #include <limits.h>
 #include <stdio.h>
@@ -46,7 +47,8 @@ static bool rotation_exists(const struct chat_reading *reading, struct slice ste
     return false;
 }
 
-/* "#python3.12" is a channel of its own, so all lower numbers must be there too. */
+/* "#python3.12" is a channel of its own, so the lower numbers must be there too. One file may have
+ * been lost, unless the name could end with a version. */
 static void rotation_strip(const struct chat_reading *reading, char *name)
 {
     if (fnmatch(ROTATED, name, FNM_EXTMATCH) != 0) {
@@ -56,8 +58,9 @@ static void rotation_strip(const struct chat_reading *reading, char *name)
     COLUMBA_ASSERT(dot != NULL);
     const struct slice stem = slice_of(name, (size_t)(dot - name));
     const long number = strtol(dot + 1, NULL, 10);
+    int gaps_left = stem.size > 0 && !isdigit(stem.data[stem.size - 1]);
     for (long lower = 1; lower < number; lower++) {
-        if (!rotation_exists(reading, stem, lower)) {
+        if (!rotation_exists(reading, stem, lower) && gaps_left-- == 0) {
             return;
         }
     }

@@ -90,6 +90,13 @@ static void hexchats_status_lines_make_no_members(void **state)
               "May 01 09:00:00 *\t- Welcome\n"
               "May 01 09:00:00 *\tChanServ gives voice to a\n"
               "May 01 09:00:00 *\tChanServ sets ban on *!*@host\n"
+              "May 01 09:00:00 *\t[b] (~b@host): Bea\n"
+              "May 01 09:00:00 *\t[b] @#a #c\n"
+              "May 01 09:00:00 *\t[b] irc.example :A server\n"
+              "May 01 09:00:00 *\t[b] idle 00:00:05, signon: Wed May  1 08:00:00\n"
+              "May 01 09:00:00 *\t[b] is logged in as b\n"
+              "May 01 09:00:00 *\t[b] End of WHOIS list.\n"
+              "May 01 09:00:00 *\tCannot join #c (You are banned).\n"
               "May 01 09:00:01 *\tVerbindung getrennt\n"
               "May 01 09:00:02 *\ta gives voice to the poor\n"
               "May 01 09:00:03 <a>\tx\n");
@@ -97,7 +104,7 @@ static void hexchats_status_lines_make_no_members(void **state)
         "Verbindung@1714554001:/me getrennt|a@1714554002:/me gives voice to the poor|"
         "a@1714554003:x|");
     members_are("-Verbindung a ");
-    assert_true(was_said("skipped 5 times"));
+    assert_true(was_said("skipped 12 times"));
 }
 
 static void irc_folders_by_year_and_month_are_one_channel(void **state)
@@ -121,6 +128,13 @@ static void rotated_irc_files_are_one_channel_and_versions_are_not(void **state)
     folder_read("r");
     has(0, "#a", "a@" MAY_1 ":x|a@1714608000:y|a@1714694400:z|");
     has(1, "#a.12", "a@" MAY_1 ":other|");
+    write_file("gap/#b.2.log", IRC_LINE("1", "x"));
+    write_file("gap/#b.log", IRC_LINE("3", "z"));
+    write_file("gap/#v3.2.log", IRC_LINE("1", "x"));
+    write_file("gap/#v3.log", IRC_LINE("3", "z"));
+    folder_read("gap");
+    has(0, "#b", "a@" MAY_1 ":x|a@1714694400:z|");
+    assert_int_equal(chat.conversation_count, 3);
 }
 
 static void a_folder_without_a_log_names_what_it_has(void **state)
