@@ -1,32 +1,13 @@
 /*
  * --format csv: the list in a command's JSON result, as a table (RFC 4180).
  *
- * The headings are the members of the list's objects, in the order in which they first occur. Names
- * and messages come from users, so no cell may become a formula: text is always quoted, whichever
- * separator the spreadsheet expects, and gets an apostrophe before a character that starts one.
+ * The headings are the members of the list's objects, in the order in which they first occur.
  */
 #include <stdlib.h>
 #include <string.h>
 
-#include "cli/printable.h"
+#include "cli/csv_text.h"
 #include "cli/tool.h"
-
-static void text_write(const char *text, size_t size)
-{
-    const size_t blanks = strspn(text, " \t\r\n");
-    putchar('"');
-    if (text[0] == '\t' || (text[blanks] != '\0' && strchr("=+-@", text[blanks]) != NULL)) {
-        putchar('\'');
-    }
-    for (const char *quote; (quote = memchr(text, '"', size)) != NULL;) {
-        printable_write(stdout, text, (size_t)(quote - text), "");
-        fputs("\"\"", stdout);
-        size -= (size_t)(quote - text) + 1;
-        text = quote + 1;
-    }
-    printable_write(stdout, text, size, "");
-    putchar('"');
-}
 
 /* False: no memory. */
 static bool cell_write(const json_t *value)
@@ -35,7 +16,7 @@ static bool cell_write(const json_t *value)
         return true;
     }
     if (json_is_string(value)) {
-        text_write(json_string_value(value), json_string_length(value));
+        csv_text_write(slice_of(json_string_value(value), json_string_length(value)));
         return true;
     }
     char *text = json_dumps(value, JSON_COMPACT | JSON_ENCODE_ANY);
@@ -43,7 +24,7 @@ static bool cell_write(const json_t *value)
         return false;
     }
     if (json_is_object(value) || json_is_array(value)) {
-        text_write(text, strlen(text));
+        csv_text_write(slice_of_text(text));
     } else {
         fputs(text, stdout);
     }
@@ -79,7 +60,7 @@ static bool line_write(json_t *headings, const json_t *item, const char *unnamed
         separator = ",";
         if (item == NULL) {
             const char *heading = name[0] != '\0' ? name : unnamed;
-            text_write(heading, strlen(heading));
+            csv_text_write(slice_of_text(heading));
         } else if (!cell_write(json_is_object(item) ? json_object_get(item, name) : item)) {
             return false;
         }

@@ -13,7 +13,7 @@ A scan has a heading for each column name. A set is one cell.
   "ann","Lima, ""old"" town",12,"[""vip""]",,
   "bob",,,"[""a"",""b""]","mine","two
   lines\x1b[1m"
-  "0xff","0xff",,,,
+  "\xff","\xff",,,,
   $ csv columba row scan people all city --limit 1
   "ROW","city"
   "ann","Lima, ""old"" town"

@@ -120,7 +120,7 @@ Wrong options.
   >   check all.csv $option | head -n 1
   > done
   ! columba: --column must be FIELD=NAME, where FIELD is conversation_id, message_id, sender_id, recipient_id, message_type, content, media_url, is_encrypted, status, created_at, reply_to, is_deleted, deleted_at or time_of_day, not 'who=a'
-  ! columba: --dialect must be standard, cqlsh, cqlsh-old, dsbulk, postgres-text, mysql or plain, not 'excel'
+  ! columba: --dialect must be standard, cqlsh, cqlsh-old, dsbulk, postgres-text, mysql, plain or columba, not 'excel'
   ! columba: --separator must be one ASCII character, or tab, not 'ab'
   ! columba: --date-order must be dmy, mdy or ymd, not 'dym'
   ! columba: --content-encoding must be text, hex or base64, not 'rot13'

@@ -81,7 +81,7 @@ Bad lines are skipped and reported.
 A header or options that cannot be used.
 
   $ columba import cqlsh/logins.csv --dialect cqlsh --table t --partition-key user
-  ! columba: cqlsh/logins.csv: no header has the columns user: check --partition-key and --row-key, or name all columns with --header; the file begins with user_id, year, device, seq, at, note, secret, tags
+  ! columba: cqlsh/logins.csv: no header has the columns user: check --partition-key and --row-key, or pass --header if the file has none; the file begins with user_id, year, device, seq, at, note, secret, tags
   [2]
   $ printf '%s\n' id,a,a 1,2,3 | columba import - --table t --partition-key id
   ! columba: -: the name of column 3 occurs twice: correct the header

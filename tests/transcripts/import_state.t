@@ -68,6 +68,7 @@ The table of inboxes has a count for each member, also for Dee, who never wrote.
   bob=read,cy=read,dee=delivered ann=read,cy=delivered,dee=delivered ann=read,bob=read,dee=delivered bob=sent,cy=sent,dee=sent
   $ columba verify cqlsh/messages.csv --dialect cqlsh --inbox cqlsh/user_inbox.csv
   11 messages, 0 missing, 0 extra, 0 different
+  ! columba: cqlsh/messages.csv: --inbox cqlsh/user_inbox.csv: these columns are not imported: last_message
 
 It needs no status. A count does not cover messages that are later than its row.
 
@@ -156,6 +157,7 @@ The same holds in a channel, where later messages count too.
   dee team=4
   $ columba verify cqlsh/messages.csv --dialect cqlsh --inbox cqlsh/user_inbox.csv
   11 messages, 0 missing, 0 extra, 0 different
+  ! columba: cqlsh/messages.csv: --inbox cqlsh/user_inbox.csv: these columns are not imported: last_message
   $ quietly columba send --from ann --to team more; eventually says 'team +5' columba inbox dee
   $ quietly columba mark-read --user dee --conversation team; unread dee
   dee team=0
@@ -180,7 +182,7 @@ A table of inboxes that cannot be used stops the import before it writes.
   ! columba: cqlsh/messages.csv: --inbox bad.csv: no row has the conversation_id of a message: export both tables from the same keyspace, or omit --inbox
   [2]
   $ try bob,pair,1
-  ! columba: cqlsh/messages.csv: --inbox bad.csv: no header has the columns user_id,conversation_id,unread_count: export the table with a header, and with these names; the file begins with bob, pair, 1
+  ! columba: cqlsh/messages.csv: --inbox bad.csv: no header has the columns user_id conversation_id unread_count: export the table with a header, and with these names; the file begins with bob, pair, 1
   [2]
   $ columba import cqlsh/messages.csv --dialect cqlsh --inbox nowhere.csv
   ! columba: cqlsh/messages.csv: --inbox nowhere.csv: No such file or directory

@@ -186,6 +186,7 @@ struct csv_options {
     char **statuses; /* "WORD=STATUS", ending with NULL */
     char *inbox;     /* path of the table with the unread counts */
     int is_all_read;
+    int is_verbatim;
     char separator;
     enum csv_content content;
 };

@@ -135,9 +135,10 @@ static bool check_csv(struct chat_options *options)
                        strlen(separator) == 1 && (uint8_t)separator[0] < 0x80 &&
                            !strpbrk(separator, "\"\\\r\n"),
                        "one ASCII character, or tab") &&
-           check_value(tool, "--dialect", csv->dialect,
-                       csv->dialect && chat_csv_dialect_exists(csv->dialect),
-                       "standard, cqlsh, cqlsh-old, dsbulk, postgres-text, mysql or plain") &&
+           check_value(
+               tool, "--dialect", csv->dialect,
+               csv->dialect && chat_csv_dialect_exists(csv->dialect),
+               "standard, cqlsh, cqlsh-old, dsbulk, postgres-text, mysql, plain or columba") &&
            check_value(tool, "--content-encoding", options->content_encoding,
                        csv->content != CSV_CONTENT_UNSET, "text, hex or base64");
 }

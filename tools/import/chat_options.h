@@ -75,11 +75,14 @@ struct chat_options {
     {"separator", 0, POPT_ARG_STRING, &(options)->separator, 0, \
      "csv: field separator, or tab (default: detected)", "CHAR"}, \
     {"dialect", 0, POPT_ARG_STRING, &(options)->csv.dialect, 0, \
-     "csv: standard, cqlsh, cqlsh-old, dsbulk, postgres-text, mysql or plain (default: " \
-     "stop if the file has two readings)", "NAME"}, \
+     "csv: standard, cqlsh, cqlsh-old, dsbulk, postgres-text, mysql, plain or columba " \
+     "(default: stop if the file has two readings)", "NAME"}, \
     {"null", 0, POPT_ARG_STRING, &(options)->csv.nulls, OPTION_MAY_BE_EMPTY, \
      "csv: words that mean no value, except in the content (default: NULL, NA, None and the " \
      "like)", "WORD,..."}, \
+    {"verbatim", 0, POPT_ARG_NONE, &(options)->csv.is_verbatim, 0, \
+     "csv: no spreadsheet has padded the cells or changed the ids; take them as they are", \
+     NULL}, \
     {"time-format", 0, POPT_ARG_STRING, &(options)->csv.time_format, 0, \
      "csv: strptime pattern of created_at, or what its numbers count: unix, dotnet, filetime or " \
      "apple (default: detected)", "PATTERN"}, \

@@ -211,18 +211,41 @@ static bool cell_add(json_t *line, const json_t *column)
     return json_object_set_new(line, name, value) == 0;
 }
 
+/* Outside a set, bytes that are no text are escaped like control characters, because an import
+ * could not tell them from a text that starts with 0x. False: no memory. */
+static bool bytes_restore(json_t *line, const char *name, const json_t *hex)
+{
+    if (!hex || !json_is_string(json_object_get(line, name))) {
+        return true;
+    }
+    const size_t size = json_string_length(hex) / 2;
+    uint8_t *bytes = malloc(size + 1);
+    const bool is_set =
+        bytes &&
+        sodium_hex2bin(bytes, size, json_string_value(hex), 2 * size, NULL, NULL, NULL) == 0 &&
+        json_object_set_new(line, name, json_stringn_nocheck((const char *)bytes, size)) == 0;
+    free(bytes);
+    return is_set;
+}
+
 /* The key is the member "", which no column can be. NULL: no memory. */
 static json_t *line_of(const json_t *row)
 {
     const json_t *columns = json_object_get(row, "columns");
     json_t *line = json_pack("{s:o}", "", cell_of(row, "row", "row_hex"));
-    for (size_t i = 0; line && i < json_array_size(columns); i++) {
-        if (!cell_add(line, json_array_get(columns, i))) {
-            json_decref(line);
-            return NULL;
-        }
+    bool is_whole = line && bytes_restore(line, "", json_object_get(row, "row_hex"));
+    for (size_t i = 0; is_whole && i < json_array_size(columns); i++) {
+        is_whole = cell_add(line, json_array_get(columns, i));
     }
-    return line;
+    for (size_t i = 0; is_whole && i < json_array_size(columns); i++) {
+        const json_t *column = json_array_get(columns, i);
+        is_whole = bytes_restore(line, json_string_value(json_object_get(column, "name")),
+                                 json_object_get(column, "text_hex"));
+    }
+    if (!is_whole) {
+        json_decref(line);
+    }
+    return is_whole ? line : NULL;
 }
 
 void row_print_csv(struct tool *tool, const json_t *rows)

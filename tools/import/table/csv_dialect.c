@@ -13,6 +13,7 @@
 
 struct marks {
     bool has_quote;
+    size_t own_files; /* that start as `row scan` and `history` do under --format csv */
     const struct input_file *escape_file; /* the first one with an escape; NULL: none has */
     uint64_t escape_line;
 };
@@ -26,15 +27,26 @@ struct trial {
     uint64_t rows;
 };
 
+static bool is_own(const uint8_t *start, size_t size)
+{
+    static const char rows[] = "\"ROW\",\"";
+    static const char messages[] = "\"id\",\"sender\",\"ts_ms\",\"";
+    return memmem(start, size, rows, strlen(rows)) == start ||
+           memmem(start, size, messages, strlen(messages)) == start;
+}
+
 static bool marks_find(struct csv_table *table, struct marks *marks)
 {
     struct csv_reader *reader = &table->reader;
     const char separator = table->reading->options->csv.separator;
     uint64_t line = 1;
     uint8_t previous = 0;
+    bool is_start = true;
     ssize_t got;
     byte_source_open_file(&reader->source, table->reading->file);
     while ((got = byte_source_read(&reader->source, reader->input, sizeof(reader->input))) > 0) {
+        marks->own_files += is_start && is_own(reader->input, (size_t)got);
+        is_start = false;
         for (ssize_t i = 0; i < got; previous = reader->input[i++]) {
             const uint8_t byte = reader->input[i];
             if (previous == '\\' && !marks->escape_file &&
@@ -49,18 +61,20 @@ static bool marks_find(struct csv_table *table, struct marks *marks)
     return csv_table_close(table);
 }
 
-static bool is_quoted(const struct csv_table *table, enum csv_field field)
-{
-    const size_t column = table->columns[field];
-    return column > 0 && column <= table->reader.row.count &&
-           table->reader.row.is_quoted[column - 1];
-}
-
 static bool shows_quoting(const struct csv_table *table)
 {
-    const struct slice content = csv_table_field(table, FIELD_CONTENT);
-    return is_quoted(table, FIELD_SENDER) || is_quoted(table, FIELD_TIME) ||
-           (is_quoted(table, FIELD_CONTENT) && memchr(content.data, '"', content.size));
+    const struct csv_row *row = &table->reader.row;
+    bool is_shown = table->header.line > 0 && table->header.written.is_quoted[0];
+    for (size_t field = 0; field < table->layout->count; field++) {
+        const size_t column = table->header.columns[field];
+        if (column > 0 && column <= row->count && row->is_quoted[column - 1]) {
+            const struct slice value = row->fields[column - 1];
+            is_shown |= table->layout->fields[field].kind == CSV_TEXT
+                            ? memchr(value.data, '"', value.size) != NULL
+                            : memchr(value.data, '\n', value.size) == NULL;
+        }
+    }
+    return is_shown;
 }
 
 /* Only the standard's trial goes on after a malformed row: quotes_may_be_text counts its rows. */
@@ -93,7 +107,7 @@ static bool only_reading_find(struct csv_table *table, enum csv_dialect *out_dia
 {
     struct trial first = {0};
     bool lacks_columns = true;
-    for (enum csv_dialect dialect = 0; dialect < CSV_DIALECT_COUNT; dialect++) {
+    for (enum csv_dialect dialect = 0; dialect <= CSV_PLAIN; dialect++) {
         const struct trial trial = trial_run(table, dialect);
         lacks_columns &= trial.lacks_columns;
         if (trial.is_well_formed && !first.is_well_formed) {
@@ -123,11 +137,10 @@ static bool quotes_may_be_text(struct csv_table *table)
            plain.text_hash != quoted.text_hash && (plain.rows != quoted.rows || !is_usual);
 }
 
-bool csv_dialect_detect(struct csv_table *table, enum csv_dialect *out_dialect)
+bool csv_dialect_detect(struct csv_table *table)
 {
     struct chat_reading *reading = table->reading;
     struct marks marks = {0};
-    enum csv_dialect dialect = CSV_STANDARD;
     for (size_t i = 0; i < reading->input->count; i++) {
         reading->file = &reading->input->files[i];
         if (!marks_find(table, &marks)) {
@@ -135,7 +148,11 @@ bool csv_dialect_detect(struct csv_table *table, enum csv_dialect *out_dialect)
         }
     }
     reading->file = NULL;
-    if (marks.escape_file && !only_reading_find(table, &dialect)) {
+    if (marks.own_files == reading->input->count) {
+        table->dialect = CSV_COLUMBA;
+        return true;
+    }
+    if (marks.escape_file && !only_reading_find(table, &table->dialect)) {
         reading->file = marks.escape_file;
         return chat_reading_fail(
             reading,
@@ -149,6 +166,5 @@ bool csv_dialect_detect(struct csv_table *table, enum csv_dialect *out_dialect)
                           "cannot tell what the quotes mean: pass --dialect standard "
                           "(they enclose fields), or postgres-text or plain (they are text)");
     }
-    *out_dialect = dialect;
     return !reading->log->has_failed;
 }

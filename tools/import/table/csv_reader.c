@@ -3,29 +3,38 @@
 #include <sodium.h>
 #include <stdio.h>
 
-const char *csv_dialect_name(enum csv_dialect dialect)
-{
-    static const char *const names[] = {"standard",      "dsbulk", "cqlsh", "cqlsh-old",
-                                        "postgres-text", "mysql",  "plain"};
-    return names[dialect];
-}
+#include "cli/csv_text.h"
+#include "tools/import/chat_format.h"
 
 enum csv_dialect csv_dialect_of_name(const char *name)
 {
+    static const char *const names[] = {"standard",      "dsbulk", "cqlsh", "cqlsh-old",
+                                        "postgres-text", "mysql",  "plain", "columba"};
     enum csv_dialect dialect = CSV_STANDARD;
-    while (dialect < CSV_DIALECT_COUNT && strcmp(csv_dialect_name(dialect), name) != 0) {
+    while (dialect < CSV_DIALECT_COUNT && strcmp(names[dialect], name) != 0) {
         dialect++;
     }
     return dialect;
 }
 
+bool chat_csv_dialect_exists(const char *name)
+{
+    return csv_dialect_of_name(name) != CSV_DIALECT_COUNT;
+}
+
+static bool is_blank(const uint8_t *bytes, size_t size)
+{
+    return size == 1 ? bytes[0] == ' ' || bytes[0] == '\t' : bytes[0] == 0xc2 && bytes[1] == 0xa0;
+}
+
 struct slice csv_trim(struct slice field)
 {
-    while (field.size > 0 && field.data[0] == ' ') {
-        field = slice_of(field.data + 1, field.size - 1);
-    }
-    while (field.size > 0 && field.data[field.size - 1] == ' ') {
-        field.size--;
+    for (size_t size = 1; size <= 2 && size <= field.size; size++) {
+        const bool is_before = is_blank(field.data, size);
+        if (is_before || is_blank(field.data + field.size - size, size)) {
+            field = slice_of(field.data + (is_before ? size : 0), field.size - size);
+            size = 0;
+        }
     }
     return field;
 }
@@ -70,10 +79,16 @@ static void put(struct csv_reader *reader, int byte)
     }
 }
 
+static bool is_standard(enum csv_dialect dialect)
+{
+    return dialect == CSV_STANDARD || dialect == CSV_COLUMBA;
+}
+
 static bool has_quotes(const struct csv_syntax *syntax)
 {
-    return syntax->dialect == CSV_MYSQL ? syntax->separator != '\t'
-                                        : syntax->dialect < CSV_POSTGRES_TEXT;
+    return syntax->dialect == CSV_MYSQL
+               ? syntax->separator != '\t'
+               : syntax->dialect != CSV_POSTGRES_TEXT && syntax->dialect != CSV_PLAIN;
 }
 
 /* SELECT … INTO OUTFILE puts a backslash before the byte itself. */
@@ -102,7 +117,7 @@ static void escape_read(struct csv_reader *reader, bool is_quoted)
         mysql_escape_read(reader, is_quoted);
         return;
     }
-    if (dialect == CSV_STANDARD || dialect == CSV_PLAIN || (dialect == CSV_DSBULK && !is_quoted)) {
+    if (is_standard(dialect) || dialect == CSV_PLAIN || (dialect == CSV_DSBULK && !is_quoted)) {
         put(reader, '\\');
         return;
     }
@@ -124,7 +139,7 @@ static void quoted_read(struct csv_reader *reader)
 {
     for (int byte; (byte = peek(reader)) != EOF;) {
         reader->begin++;
-        if (byte == '"' && (reader->syntax.dialect != CSV_STANDARD || !consume(reader, '"'))) {
+        if (byte == '"' && (!is_standard(reader->syntax.dialect) || !consume(reader, '"'))) {
             return;
         }
         reader->line += byte == '\n';
@@ -139,9 +154,9 @@ static void quoted_read(struct csv_reader *reader)
 
 static void unquoted_read(struct csv_reader *reader)
 {
-    const struct csv_syntax syntax = reader->syntax;
-    for (int byte; (byte = peek(reader)) != EOF && byte != syntax.separator && byte != '\n' &&
-                   (byte != '\r' || syntax.dialect == CSV_MYSQL);) {
+    const struct csv_syntax *syntax = &reader->syntax;
+    for (int byte; (byte = peek(reader)) != EOF && byte != syntax->separator && byte != '\n' &&
+                   (byte != '\r' || syntax->dialect == CSV_MYSQL);) {
         reader->begin++;
         if (byte == '\r' && peek(reader) == '\n') {
             return;
@@ -189,7 +204,11 @@ static void field_unescape(struct csv_reader *reader, size_t begin)
 
 static struct slice field_read(struct csv_reader *reader)
 {
-    size_t begin = reader->used;
+    const size_t begin = reader->used;
+    const bool is_padded =
+        reader->row.count < CSV_FIELDS_MAX && reader->syntax.is_padded[reader->row.count];
+    while (is_padded && reader->syntax.separator != ' ' && consume(reader, ' ')) {
+    }
     const bool is_quoted = has_quotes(&reader->syntax) && consume(reader, '"');
     if (reader->row.count < CSV_FIELDS_MAX) {
         reader->row.is_quoted[reader->row.count] = is_quoted;
@@ -207,8 +226,11 @@ static struct slice field_read(struct csv_reader *reader)
     }
     if (reader->syntax.dialect >= CSV_CQLSH && reader->syntax.dialect <= CSV_POSTGRES_TEXT) {
         field_unescape(reader, begin);
+    } else if (reader->syntax.dialect == CSV_COLUMBA) {
+        reader->used = begin + csv_text_decode(reader->text + begin, reader->used - begin);
     }
-    return slice_of(reader->text + begin, reader->used - begin);
+    const struct slice field = slice_of(reader->text + begin, reader->used - begin);
+    return is_padded && !is_quoted ? csv_trim(field) : field;
 }
 
 static void row_read(struct csv_reader *reader)
@@ -218,9 +240,6 @@ static void row_read(struct csv_reader *reader)
     row->problem = NULL;
     row->line = reader->line++;
     do {
-        if (reader->syntax.is_padded && row->count > 0) {
-            consume(reader, ' ');
-        }
         struct slice field = field_read(reader);
         if (row->count < CSV_FIELDS_MAX) {
             row->fields[row->count++] = field;

@@ -10,6 +10,7 @@
  *   postgres-text  say "hi", ok         \n             \\               \N is null
  *   mysql          "say \"hi\", ok"     \ before it    \\               \N is null; tabs: no quotes
  *   plain          say "hi", ok         impossible     \                as SQLite's shell writes
+ *   columba        as the standard, with the guards and escapes of cli/csv_text.h
  */
 #ifndef COLUMBA_CLIENT_TOOLS_CSV_READER_H
 #define COLUMBA_CLIENT_TOOLS_CSV_READER_H
@@ -30,13 +31,14 @@ enum csv_dialect {
     CSV_POSTGRES_TEXT,
     CSV_MYSQL,
     CSV_PLAIN,
+    CSV_COLUMBA,
     CSV_DIALECT_COUNT
 };
 
 struct csv_syntax {
     enum csv_dialect dialect;
     char separator;
-    bool is_padded; /* a space follows every separator */
+    bool is_padded[CSV_FIELDS_MAX]; /* spaces outside quotes are no part of this column */
 };
 
 struct csv_row {
@@ -66,10 +68,9 @@ void csv_reader_close(struct csv_reader *reader);
 /* Reads the next row that is not blank into `row`. False: the end, or failure. */
 bool csv_reader_next(struct csv_reader *reader);
 
-const char *csv_dialect_name(enum csv_dialect dialect);
 /* CSV_DIALECT_COUNT if there is none. */
 enum csv_dialect csv_dialect_of_name(const char *name);
-/* Without spaces around it. */
+/* Without spaces, tabs and no-break spaces around it. */
 struct slice csv_trim(struct slice field);
 
 #endif

@@ -5,19 +5,37 @@
 #include <stdlib.h>
 
 #include "base/assert.h"
-#include "tools/dates/timestamp.h"
-#include "tools/import/chat_names.h"
 #include "tools/import/chat_spool.h"
-#include "tools/import/table/plain_table.h"
+#include "tools/import/table/message_columns.h"
 #include "tools/import/table/table_value.h"
 
 #define NAME_BYTES (COLUMBA_NAME_MAX_BYTES + 1)
 #define REMARK_BYTES 1024
-#define VALUE_SHOWN_BYTES 60
 /* Longer than any 64-bit number. */
 #define COUNT_BYTES 24
 
+enum : uint8_t { INBOX_USER, INBOX_CONVERSATION, INBOX_UNREAD, INBOX_TIME, INBOX_FIELD_COUNT };
+
+static const struct csv_field fields[INBOX_FIELD_COUNT] = {
+    {"user_id", "user", CSV_ID, .is_required = true},
+    {"conversation_id", CONVERSATION_SYNONYMS, CSV_ID, .is_required = true},
+    {"unread_count", "unread", .is_required = true},
+    {"last_message_time", .synonyms = "last_message_at"},
+};
+
+static const struct csv_layout layout = {
+    .fields = fields,
+    .count = INBOX_FIELD_COUNT,
+    .names_min = 3,
+    .time = INBOX_TIME,
+    .clock = INBOX_FIELD_COUNT,
+    .advice = "export the table with a header, and with these names",
+    .is_strict = true,
+};
+
 struct inbox_reading {
+    struct csv_table table; /* first, so that its visitor can find the rest */
+    bool keeps_floats;
     struct chat_reading reading;
     struct chat_reading *messages;
     struct disk_table *conversations;
@@ -42,94 +60,74 @@ static struct slice key_make(const char *conversation, const char *user, char *b
     return slice_of(buffer, (size_t)(end - buffer));
 }
 
-/* Empty for null. */
-static struct slice value_of(const struct plain_table *table, const char *column)
-{
-    const struct slice value = csv_trim(plain_table_field(table, slice_of_text(column)));
-    const bool is_null = table_value_is_null(value, table->csv.reading->options->csv.nulls);
-    return slice_of(value.data, is_null ? 0 : value.size);
-}
-
-/* Returns false. */
-static bool reject(const struct plain_table *table, const char *column, const char *problem)
-{
-    const struct slice value = plain_table_field(table, slice_of_text(column));
-    return chat_reading_fail(table->csv.reading, "line %" PRIu64 ": %s '%.*s' %s",
-                             table->csv.reader.row.line, column,
-                             value.size < VALUE_SHOWN_BYTES ? (int)value.size : VALUE_SHOWN_BYTES,
-                             (const char *)value.data, problem);
-}
-
-static bool name_read(const struct plain_table *table, const char *column, char *out_name)
+static bool name_read(struct inbox_reading *inbox, size_t field, char *out_name)
 {
     char text[NAME_BYTES];
-    struct slice value = value_of(table, column);
-    snprintf(text, sizeof(text), "%.*s", (int)value.size, (const char *)value.data);
-    return (strlen(text) == value.size && chat_name_normalize(text, out_name)) ||
-           reject(table, column, "is not a name: correct the row, or see --null");
+    struct slice id;
+    if (!csv_table_id(&inbox->table, field, inbox->keeps_floats, &id)) {
+        return false;
+    }
+    snprintf(text, sizeof(text), "%.*s", (int)id.size, (const char *)id.data);
+    return (strlen(text) == id.size && chat_name_normalize(text, out_name)) ||
+           csv_table_reject(&inbox->table, inbox->table.header.columns[field], id,
+                            "is not a name: correct the row, or see --null");
 }
 
 /* Cassandra's counters can fall below zero when a decrement is retried. */
-static bool count_read(const struct plain_table *table, uint64_t *out_count)
+static bool count_read(struct csv_table *table, uint64_t *out_count)
 {
     char text[COUNT_BYTES];
     char *end = NULL;
-    const struct slice value = value_of(table, "unread_count");
-    snprintf(text, sizeof(text), "%.*s", (int)value.size, (const char *)value.data);
-    const long long count = strtoll(text, &end, 10);
-    if (end != text + value.size && !table_value_is_whole_float(value)) {
-        return reject(table, "unread_count", "is not a whole number: correct the row");
+    const struct slice value = csv_table_field(table, INBOX_UNREAD);
+    const struct slice number = table_value_without_decimals(value);
+    snprintf(text, sizeof(text), "%.*s", (int)number.size, (const char *)number.data);
+    const double count = strtod(text, &end);
+    if (end != text + number.size || table_value_is_grouped(value) ||
+        !(count > -0x1p63 && count < 0x1p63) || count != (double)(int64_t)count) {
+        return csv_table_reject(table, table->header.columns[INBOX_UNREAD], value,
+                                "is not a whole number: correct the row");
     }
     *out_count = count > 0 ? (uint64_t)count : 0;
     return true;
 }
 
-static bool time_read(const struct plain_table *table, uint64_t *out_ms)
+/* A spreadsheet drops the seconds when it saves a file. The count then covers the whole minute. */
+static bool time_read(struct csv_table *table, uint64_t *out_ms)
 {
-    const struct chat_log_options *options = table->csv.reading->options;
-    const struct slice value = value_of(table, "last_message_time");
-    struct timestamp time = {.is_utc = true};
-    int64_t date_s = 0;
-    if (value.size > 0 && !timestamp_parse(value, options->csv.time_format, &time)) {
-        return reject(table, "last_message_time",
-                      "is not a time in a known format; describe it with --time-format");
+    int64_t ms = 0;
+    int64_t span_ms = 0;
+    if (csv_table_field(table, INBOX_TIME).size > 0 && !csv_table_time(table, &ms, &span_ms)) {
+        return false;
     }
-    if (time.has_date && !date_resolve(&time.date, options->date_order,
-                                       (int64_t)(options->now_ms / 1000), &date_s)) {
-        return reject(table, "last_message_time", "is invalid or ambiguous; check --date-order");
-    }
-    int64_t ms = date_s * 1000 + time.ms;
-    if (!time.is_utc) {
-        ms = chat_local_time_ms(ms / 1000, INT64_MAX) + ms % 1000;
-    }
-    *out_ms = ms > 0 ? (uint64_t)ms : 0;
+    *out_ms = ms > 0 ? (uint64_t)(ms + span_ms - (span_ms > 0)) : 0;
     return true;
 }
 
-static bool row_take(void *user, const struct plain_table *table)
+static bool row_take(struct csv_table *table)
 {
-    struct inbox_reading *inbox = user;
-    const uint64_t line = table->csv.reader.row.line;
+    struct inbox_reading *inbox = (struct inbox_reading *)table;
+    const uint64_t line = table->reader.row.line;
     char conversation[NAME_BYTES];
     char member[NAME_BYTES];
     char key[2 * NAME_BYTES];
     struct inbox_row row = {0};
-    if (table->csv.reader.row.problem != NULL) {
+    if (table->reader.row.problem != NULL) {
         return chat_reading_fail(&inbox->reading, "line %" PRIu64 ": %s", line,
-                                 table->csv.reader.row.problem);
+                                 table->reader.row.problem);
     }
-    if (!name_read(table, "conversation_id", conversation) ||
-        !name_read(table, "user_id", member) || !count_read(table, &row.unread) ||
+    if (!name_read(inbox, INBOX_CONVERSATION, conversation) ||
+        !name_read(inbox, INBOX_USER, member) || !count_read(table, &row.unread) ||
         !time_read(table, &row.last_ms)) {
         return false;
     }
+    inbox->messages->has_local_times |= inbox->reading.has_local_times;
     if (!disk_table_find(inbox->conversations, slice_of_text(conversation))) {
         chat_reading_leave_out(&inbox->reading, line, "a row of a conversation without messages");
         return chat_spool_check(&inbox->reading, inbox->conversations);
     }
     inbox->rows++;
     struct disk_table *rows = inbox->messages->log->inbox;
-    if (value_of(table, "unread_count").size > 0) {
+    if (csv_table_field(table, INBOX_UNREAD).size > 0) {
         disk_table_add(rows, key_make(conversation, member, key), slice_of(&row, sizeof(row)));
     }
     return chat_spool_check(&inbox->reading, rows) &&
@@ -137,30 +135,36 @@ static bool row_take(void *user, const struct plain_table *table)
                                   slice_of_text(member), line);
 }
 
-bool inbox_table_read(struct chat_reading *messages, struct disk_table *conversations)
+bool inbox_table_read(struct chat_reading *messages, struct disk_table *conversations,
+                      bool keeps_floats)
 {
     COLUMBA_ASSERT(messages->options->csv.inbox != NULL && messages->log->inbox == NULL);
     struct chat_log_options options = *messages->options;
     options.path = options.csv.inbox;
     options.csv.header = NULL;
+    options.csv.columns = NULL;
     options.say = say;
     options.user = (void *)messages->options;
     struct chat_log log = {.unit = "line"};
-    struct inbox_reading inbox = {.reading = {.log = &log, .options = &options},
-                                  .messages = messages,
-                                  .conversations = conversations};
+    struct inbox_reading *inbox = calloc(1, sizeof(*inbox));
     messages->log->inbox = calloc(1, sizeof(*messages->log->inbox));
-    if (messages->log->inbox == NULL) {
+    if (inbox == NULL || messages->log->inbox == NULL) {
+        free(inbox);
         return chat_reading_fail(messages, "out of memory");
     }
-    bool is_read =
-        plain_table_read(&inbox.reading, "user_id,conversation_id,unread_count",
-                         "export the table with a header, and with these names", row_take, &inbox);
-    if (is_read && inbox.rows == 0) {
-        is_read = chat_reading_fail(&inbox.reading,
+    inbox->table.reading = &inbox->reading;
+    inbox->table.layout = &layout;
+    inbox->keeps_floats = keeps_floats;
+    inbox->reading = (struct chat_reading){.log = &log, .options = &options};
+    inbox->messages = messages;
+    inbox->conversations = conversations;
+    bool is_read = csv_table_read_path(&inbox->table, row_take);
+    if (is_read && inbox->rows == 0) {
+        is_read = chat_reading_fail(&inbox->reading,
                                     "no row has the conversation_id of a message: export both "
                                     "tables from the same keyspace, or omit --inbox");
     }
+    free(inbox);
     messages->log->has_failed |= !is_read;
     messages->log->has_states = true;
     return is_read;

@@ -17,8 +17,10 @@ struct inbox_row {
 };
 
 /* Fills messages->log->inbox, and makes the users members. `conversations` has the names of those
- * with messages as its keys; rows of others are skipped. False: failed (reported). */
-bool inbox_table_read(struct chat_reading *messages, struct disk_table *conversations);
+ * with messages as its keys; rows of others are skipped. `keeps_floats`: the messages have names
+ * such as "2.0". False: failed (reported). */
+bool inbox_table_read(struct chat_reading *messages, struct disk_table *conversations,
+                      bool keeps_floats);
 /* The newest row of a member. False: there is none, or inbox->problem is set. */
 bool inbox_table_find(struct disk_table *inbox, const char *conversation, const char *user,
                       struct inbox_row *out_row);

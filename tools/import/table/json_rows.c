@@ -109,19 +109,6 @@ static json_t *mongo_unwrap(json_t *value)
     return value;
 }
 
-const char *json_rows_key(const struct json_rows *rows, size_t column)
-{
-    const char *key;
-    const json_t *index;
-    json_object_foreach(rows->columns, key, index)
-    {
-        if ((size_t)json_integer_value(index) == column) {
-            return key;
-        }
-    }
-    return "";
-}
-
 bool json_rows_next(struct json_rows *rows, struct csv_row *out_row)
 {
     const char *key;

@@ -26,7 +26,5 @@ void json_rows_close(struct json_rows *rows);
 bool json_rows_next(struct json_rows *rows, struct csv_row *out_row);
 /* The first CSV_FIELDS_MAX keys of an object, which owns them. */
 void json_rows_keys(json_t *object, struct csv_row *out_header);
-/* The key of a column, counted from 0. */
-const char *json_rows_key(const struct json_rows *rows, size_t column);
 
 #endif

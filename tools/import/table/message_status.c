@@ -5,7 +5,7 @@
 
 #include "base/assert.h"
 #include "tools/import/chat_format.h"
-#include "tools/import/table/csv_table.h"
+#include "tools/import/table/csv_header.h"
 
 static uint8_t status_named(struct slice word)
 {

@@ -1,17 +1,19 @@
 #include "tools/import/table/row_file.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <xxhash.h>
 
 #include "base/assert.h"
 #include "base/cursor.h"
 #include "base/name.h"
+#include "cli/csv_text.h"
 #include "tools/import/chat_spool.h"
-#include "tools/import/table/plain_table.h"
+#include "tools/import/table/csv_header.h"
 #include "tools/import/table/table_value.h"
 
-#define ONLY_ROW_KEY "-"
+#define ONLY_ROW_KEY '-'
 #define KEY_SEPARATOR '|'
 /* What COLUMBA_ROW_MAX_BYTES counts for a column beside its name and value. */
 #define COLUMN_OVERHEAD_BYTES 16U
@@ -22,17 +24,22 @@
 /* A record is the line's number, the partition key, the row key, and each column's name and value.
  * Its key in the sorted table is the two keys. */
 struct row_reading {
+    struct csv_table table; /* first, so that its visitor can find the rest */
     struct chat_reading reading;
     struct row_keys keys;
+    struct csv_layout layout; /* the columns of the partition key, then those of the row key */
+    struct csv_field fields[CSV_FIELDS_MAX];
+    char names[CSV_FIELDS_MAX][COLUMBA_NAME_MAX_BYTES];
+    size_t partition_fields;
     struct disk_table *rows;
     uint8_t key[COLUMBA_ROW_PARTITION_MAX_BYTES];
     uint8_t record[RECORD_MAX_BYTES];
 };
 
 /* Returns false. */
-static bool reject(const struct plain_table *table, const char *problem)
+static bool reject(const struct csv_table *table, const char *problem)
 {
-    chat_reading_bad(table->csv.reading, table->csv.reader.row.line, "%s", problem);
+    chat_reading_bad(table->reading, table->reader.row.line, "%s", problem);
     return false;
 }
 
@@ -47,23 +54,27 @@ static void key_part_write(struct writer *key, struct slice part, bool is_compos
     }
 }
 
-static bool key_write(struct row_reading *file, const struct plain_table *table, const char *names,
-                      size_t max_bytes, struct writer *record)
+static bool key_write(struct row_reading *file, bool is_partition, struct writer *record)
 {
-    COLUMBA_ASSERT(max_bytes <= sizeof(file->key));
-    const char *const all_names = names;
-    const bool is_composite = strchr(names, ',') != NULL;
+    const struct csv_table *table = &file->table;
+    const size_t max_bytes = is_partition ? sizeof(file->key) : COLUMBA_ROW_KEY_MAX_BYTES;
+    const size_t first = is_partition ? 0 : file->partition_fields;
+    const size_t end = is_partition ? file->partition_fields : file->layout.count;
     struct writer key = writer_of(file->key, max_bytes);
-    while (names[0] != '\0') {
-        struct slice part = plain_table_field(table, plain_table_name_next(&names));
-        key_part_write(&key, part, is_composite);
-        if (names[0] != '\0') {
+    for (size_t field = first; field < end; field++) {
+        if (field > first) {
             writer_u8(&key, KEY_SEPARATOR);
         }
+        key_part_write(&key, table->reader.row.fields[table->header.columns[field] - 1],
+                       end - first > 1);
+    }
+    if (first == end) {
+        writer_u8(&key, ONLY_ROW_KEY);
     }
     if (key.failed || writer_done(&key).size == 0) {
-        chat_reading_bad(&file->reading, table->csv.reader.row.line,
-                         "the key in %s must have 1 to %zu bytes", all_names, max_bytes);
+        chat_reading_bad(&file->reading, table->reader.row.line,
+                         "the key in %s must have 1 to %zu bytes",
+                         is_partition ? file->keys.partition : file->keys.row, max_bytes);
         return false;
     }
     writer_sized(record, writer_done(&key));
@@ -71,21 +82,33 @@ static bool key_write(struct row_reading *file, const struct plain_table *table,
 }
 
 /* DSBulk tells an empty text from null by its quotes. cqlsh writes both as nothing. */
-static bool is_null(const struct plain_table *table, size_t column)
+static bool is_null(const struct csv_table *table, size_t column)
 {
-    const struct csv_row *row = &table->csv.reader.row;
-    const char *words = table->csv.reading->options->csv.nulls;
+    const struct csv_row *row = &table->reader.row;
+    const char *words = table->reading->options->csv.nulls;
     return !row->is_quoted[column] &&
            (row->fields[column].size == 0 ||
             (words != NULL && table_value_is_one_of(row->fields[column], words)));
 }
 
-static bool columns_write(const struct plain_table *table, struct writer *record)
+/* The first column of `row scan --format csv` is the row's key, and none of its columns. */
+static size_t first_column(const struct csv_table *table)
 {
+    bool is_key = false;
+    for (size_t field = 0; field < table->layout->count; field++) {
+        is_key |= table->header.columns[field] == 1;
+    }
+    return is_key && table->dialect == CSV_COLUMBA &&
+           slice_equal(table->header.names.fields[0], slice_of_text("ROW"));
+}
+
+static bool columns_write(const struct csv_table *table, struct writer *record)
+{
+    char text[COLUMBA_ROW_COLUMN_NAME_MAX_BYTES + 1];
     size_t row_bytes = 0;
-    for (size_t i = 0; i < table->header.count; i++) {
-        const struct slice name = table->header.fields[i];
-        struct slice value = table->csv.reader.row.fields[i];
+    for (size_t i = first_column(table); i < table->header.names.count; i++) {
+        const struct slice name = table->header.names.fields[i];
+        struct slice value = table->reader.row.fields[i];
         if (is_null(table, i) || name.size == 0) {
             continue;
         }
@@ -93,63 +116,96 @@ static bool columns_write(const struct plain_table *table, struct writer *record
         if (value.size > COLUMBA_ROW_VALUE_MAX_BYTES || row_bytes > COLUMBA_ROW_MAX_BYTES) {
             return reject(table, "a value may have 64 KiB, and a row 128 KiB: split the row");
         }
-        writer_sized(record, slice_of(name.data, name.size + 1));
+        snprintf(text, sizeof(text), "%.*s", (int)name.size, (const char *)name.data);
+        writer_sized(record, slice_of(text, name.size + 1));
         writer_sized(record, value);
     }
     COLUMBA_ASSERT(!record->failed);
     return row_bytes > 0 || reject(table, "all values are null");
 }
 
-static const char *column_problem(const struct plain_table *table, size_t column)
+static const char *column_problem(const struct csv_table *table, size_t column)
 {
-    const struct slice name = table->header.fields[column];
+    const struct slice name = table->header.names.fields[column];
     if (name.size == 0) {
         return is_null(table, column) ? NULL : "is empty";
     }
     if (name.size > COLUMBA_ROW_COLUMN_NAME_MAX_BYTES) {
         return "is longer than 64 bytes";
     }
-    for (size_t i = 0; i < column; i++) {
-        if (slice_equal(table->header.fields[i], name)) {
+    for (size_t i = first_column(table); i < column; i++) {
+        if (slice_equal(table->header.names.fields[i], name)) {
             return "occurs twice";
         }
     }
     return name_problem(name);
 }
 
-static bool header_check(const struct plain_table *table)
+static bool header_check(const struct csv_table *table)
 {
-    for (size_t i = 0; i < table->header.count; i++) {
+    for (size_t i = 0; i < table->header.names.count; i++) {
         const char *problem = column_problem(table, i);
         if (problem != NULL) {
-            return chat_reading_fail(table->csv.reading,
-                                     "the name of column %zu %s: correct the header", i + 1,
-                                     problem);
+            return chat_reading_fail(
+                table->reading, "the name of column %zu %s: correct the header", i + 1, problem);
         }
     }
     return true;
 }
 
-static bool row_take(void *user, const struct plain_table *table)
+/* Rows keep their text, so a cell that may not be the application's own is not corrected. */
+static bool cells_check(struct csv_table *table)
 {
-    struct row_reading *file = user;
-    const struct csv_row *row = &table->csv.reader.row;
+    const struct csv_row *row = &table->reader.row;
+    bool is_key[CSV_FIELDS_MAX + 1] = {false};
+    if (table->reading->options->csv.is_verbatim || table->dialect != CSV_STANDARD) {
+        return true; /* no spreadsheet writes another dialect */
+    }
+    for (size_t field = 0; field < table->layout->count; field++) {
+        const struct slice key = csv_table_field(table, field);
+        struct slice id;
+        is_key[table->header.columns[field]] = true;
+        if (!csv_text_is_guarded(key) &&
+            !csv_table_id(table, field, table->has_names[field], &id)) {
+            return false;
+        }
+        if (!csv_text_is_guarded(key) && id.size < key.size) {
+            return csv_table_reject(table, table->header.columns[field], key,
+                                    "may be an integer that was saved as a float: export the "
+                                    "column as text, or pass --verbatim if the key is right");
+        }
+    }
+    for (size_t i = 0; i < row->count; i++) {
+        const struct slice cell = row->fields[i];
+        if (csv_text_is_guarded(cell)) {
+            return csv_table_reject(table, i + 1, cell,
+                                    "has an apostrophe that may only keep a spreadsheet from "
+                                    "running it: pass --dialect columba to remove such "
+                                    "apostrophes, or --verbatim to keep them");
+        }
+        if ((is_key[i + 1] || !row->is_quoted[i]) && csv_trim(cell).size < cell.size) {
+            return csv_table_reject(table, i + 1, cell,
+                                    "has spaces around it: remove them, or pass --verbatim to "
+                                    "store them");
+        }
+    }
+    return true;
+}
+
+static bool row_take(struct csv_table *table)
+{
+    struct row_reading *file = (struct row_reading *)table;
+    const struct csv_row *row = &table->reader.row;
     if (row->problem != NULL) {
         reject(table, row->problem);
         return true;
     }
-    if (!header_check(table)) {
+    if (!header_check(table) || !cells_check(table)) {
         return false;
     }
     struct writer record = writer_of(file->record, sizeof(file->record));
     writer_u64(&record, row->line);
-    bool is_good =
-        key_write(file, table, file->keys.partition, COLUMBA_ROW_PARTITION_MAX_BYTES, &record);
-    if (file->keys.row == NULL) {
-        writer_sized(&record, slice_of_text(ONLY_ROW_KEY));
-    } else if (is_good) {
-        is_good = key_write(file, table, file->keys.row, COLUMBA_ROW_KEY_MAX_BYTES, &record);
-    }
+    const bool is_good = key_write(file, true, &record) && key_write(file, false, &record);
     const struct slice key =
         slice_of(file->record + sizeof(uint64_t), writer_done(&record).size - sizeof(uint64_t));
     if (is_good && columns_write(table, &record)) {
@@ -225,32 +281,45 @@ static bool keys_check(struct row_reading *file, uint64_t *out_count)
     return chat_spool_check(&file->reading, rows);
 }
 
+static void fields_add(struct row_reading *file, const char *list)
+{
+    struct csv_row names;
+    csv_names_split(list, ",", &names);
+    for (size_t i = 0; i < names.count && file->layout.count < CSV_FIELDS_MAX; i++) {
+        char *name = file->names[file->layout.count];
+        snprintf(name, sizeof(*file->names), "%.*s", (int)names.fields[i].size,
+                 (const char *)names.fields[i].data);
+        file->fields[file->layout.count++] =
+            (struct csv_field){name, "", CSV_ID, .is_required = true};
+    }
+    file->layout.names_min = file->layout.time = file->layout.clock = file->layout.count;
+}
+
 bool row_file_read(struct disk_table *rows, struct chat_log *log,
                    const struct chat_log_options *options, struct row_keys keys,
                    uint64_t *out_count)
 {
     struct chat_reading reading = {.log = log, .options = options};
-    struct text_buffer needed = {0};
-    text_buffer_append(&needed, slice_of_text(keys.partition));
-    if (keys.row != NULL) {
-        text_buffer_append(&needed, slice_of_text(","));
-        text_buffer_append(&needed, slice_of_text(keys.row));
-    }
     struct row_reading *file = calloc(1, sizeof(*file));
-    bool is_read = file != NULL && !needed.is_out_of_memory;
-    if (is_read) {
-        file->reading = reading;
-        file->keys = keys;
-        file->rows = rows;
-        is_read = plain_table_read(&file->reading, needed.bytes,
-                                   "check --partition-key and --row-key, or name all columns with "
-                                   "--header",
-                                   row_take, file) &&
-                  keys_check(file, out_count);
-    } else {
-        chat_reading_fail(&reading, "out of memory");
+    if (file == NULL) {
+        return chat_reading_fail(&reading, "out of memory");
     }
+    file->reading = reading;
+    file->keys = keys;
+    file->rows = rows;
+    file->table.reading = &file->reading;
+    file->table.layout = &file->layout;
+    file->layout = (struct csv_layout){
+        .fields = file->fields,
+        .advice = "check --partition-key and --row-key, or pass --header if the file has none",
+        .is_strict = true,
+        .uses_all_columns = true};
+    fields_add(file, keys.partition);
+    file->partition_fields = file->layout.count;
+    if (keys.row != NULL) {
+        fields_add(file, keys.row);
+    }
+    const bool is_read = csv_table_read_path(&file->table, row_take) && keys_check(file, out_count);
     free(file);
-    free(needed.bytes);
     return is_read;
 }

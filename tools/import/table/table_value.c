@@ -4,11 +4,14 @@
 #include <fnmatch.h>
 #include <stdio.h>
 
+#include "cli/csv_text.h"
+
 #define NULL_WORDS                                                                                 \
     "NULL,null,Null,\\N,NA,N/A,n/a,#N/"                                                            \
     "A,<NA>,NaN,nan,NaT,None,nil,undefined,(null),(NULL),<null>,[NULL]"
 /* Every integer of this many digits is a double. */
 #define FLOAT_DIGITS_MAX 15
+#define GROUP "[0-9][0-9][0-9]"
 
 static bool matches(struct slice value, const char *pattern)
 {
@@ -46,24 +49,42 @@ static bool is_integer(struct slice value)
 
 bool table_value_is_number(struct slice value)
 {
-    return is_integer(value) || table_value_is_whole_float(value) || table_value_is_rounded(value);
+    return is_integer(table_value_without_decimals(value)) || table_value_is_grouped(value) ||
+           table_value_is_mangled(value);
 }
 
-bool table_value_is_whole_float(struct slice value)
+struct slice table_value_without_decimals(struct slice value)
 {
-    return value.size > 2 && memcmp(value.data + value.size - 2, ".0", 2) == 0 &&
-           is_integer(slice_of(value.data, value.size - 2));
+    size_t size = value.size;
+    while (size > 0 && value.data[size - 1] == '0') {
+        size--;
+    }
+    const bool has_point = size > 0 && size < value.size && memchr(".,", value.data[size - 1], 2);
+    return has_point && is_integer(slice_of(value.data, size - 1)) ? slice_of(value.data, size - 1)
+                                                                   : value;
 }
 
-bool table_value_is_rounded(struct slice value)
+bool table_value_is_grouped(struct slice value)
 {
-    if (table_value_is_whole_float(value)) {
-        return value.size - 2 - (value.data[0] == '-') > FLOAT_DIGITS_MAX;
+    return value.size > 4 && memchr(",.' \xa0\xaf", value.data[value.size - 4], 6) &&
+           matches(value, "[1-9]?([0-9])?([0-9])@(+(@([,' ]|\u00a0|\u202f)" GROUP ")|." GROUP
+                          "?(." GROUP "))");
+}
+
+bool table_value_is_mangled(struct slice value)
+{
+    const struct slice whole = table_value_without_decimals(value);
+    if (whole.size < value.size) {
+        return whole.size - (value.data[0] == '-') > FLOAT_DIGITS_MAX;
+    }
+    if (value.size > 0 && memchr("=#'", value.data[0], 3)) {
+        return csv_text_is_guarded(value) ||
+               matches(value, "@(=\"*\"|#@(REF|VALUE|NUM|DIV/0)\\!|#NAME[?])");
     }
     /* Without a point or a sign, "1e18" could be hexadecimal. */
     const size_t second = value.size > 0 && value.data[0] == '-' ? 2 : 1;
     return value.size > second && strchr(".,eE", value.data[second]) &&
-           matches(value, "?(-)[1-9]@([.,]+([0-9])e?([+])|e[+])[12][0-9]");
+           matches(value, "?(-)[1-9]@([.,]+([0-9])e?([+])|e[+])?([0-2])[0-9]");
 }
 
 bool table_value_is_set(struct slice value)
