@@ -12,10 +12,10 @@ static bool needs_guard(struct slice text)
         at++;
     }
     const bool has_tab = at < text.size && text.data[at] == '\t';
-    while (at < text.size && memchr(" \t\r\n", text.data[at], 4)) {
+    while (at < text.size && text.data[at] != 0 && strchr(" \t\r\n", text.data[at])) {
         at++;
     }
-    return has_tab || (at < text.size && memchr("=+-@", text.data[at], 4));
+    return has_tab || (at < text.size && text.data[at] != 0 && strchr("=+-@", text.data[at]));
 }
 
 bool csv_text_is_guarded(struct slice cell)

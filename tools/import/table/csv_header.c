@@ -249,7 +249,7 @@ void csv_header_note(struct csv_table *table)
                           header->assumed);
     }
     if (list[0] && strcmp(list, table->unused) != 0) {
-        strcpy(table->unused, list);
+        snprintf(table->unused, sizeof(table->unused), "%s", list);
         chat_reading_note(table->reading, "these columns are not imported%s: %s",
                           table->layout->advice ? "" : " (see --column)", list);
     }
@@ -300,7 +300,8 @@ bool csv_header_recurs(struct csv_table *table)
     const struct csv_reader *reader = &table->reader;
     const struct csv_row *row = &reader->row;
     size_t dashes = 0;
-    while (dashes < reader->used && memchr("-+: ", reader->text[dashes], 4)) {
+    while (dashes < reader->used && reader->text[dashes] != 0 &&
+           strchr("-+: ", reader->text[dashes])) {
         dashes++;
     }
     if (dashes == reader->used && table->header.line > 0 && row->line == table->header.line + 1) {

@@ -163,13 +163,13 @@ static bool cells_check(struct csv_table *table)
     }
     for (size_t field = 0; field < table->layout->count; field++) {
         const struct slice key = csv_table_field(table, field);
-        struct slice id;
+        struct slice id = key;
         is_key[table->header.columns[field]] = true;
         if (!csv_text_is_guarded(key) &&
             !csv_table_id(table, field, table->has_names[field], &id)) {
             return false;
         }
-        if (!csv_text_is_guarded(key) && id.size < key.size) {
+        if (id.size < key.size) {
             return csv_table_reject(table, table->header.columns[field], key,
                                     "may be an integer that was saved as a float: export the "
                                     "column as text, or pass --verbatim if the key is right");

@@ -59,14 +59,16 @@ struct slice table_value_without_decimals(struct slice value)
     while (size > 0 && value.data[size - 1] == '0') {
         size--;
     }
-    const bool has_point = size > 0 && size < value.size && memchr(".,", value.data[size - 1], 2);
+    const bool has_point = size > 0 && size < value.size && value.data[size - 1] != 0 &&
+                           strchr(".,", value.data[size - 1]);
     return has_point && is_integer(slice_of(value.data, size - 1)) ? slice_of(value.data, size - 1)
                                                                    : value;
 }
 
 bool table_value_is_grouped(struct slice value)
 {
-    return value.size > 4 && memchr(",.' \xa0\xaf", value.data[value.size - 4], 6) &&
+    return value.size > 4 && value.data[value.size - 4] != 0 &&
+           strchr(",.' \xa0\xaf", value.data[value.size - 4]) &&
            matches(value, "[1-9]?([0-9])?([0-9])@(+(@([,' ]|\u00a0|\u202f)" GROUP ")|." GROUP
                           "?(." GROUP "))");
 }
@@ -77,7 +79,7 @@ bool table_value_is_mangled(struct slice value)
     if (whole.size < value.size) {
         return whole.size - (value.data[0] == '-') > FLOAT_DIGITS_MAX;
     }
-    if (value.size > 0 && memchr("=#'", value.data[0], 3)) {
+    if (value.size > 0 && value.data[0] != 0 && strchr("=#'", value.data[0])) {
         return csv_text_is_guarded(value) ||
                matches(value, "@(=\"*\"|#@(REF|VALUE|NUM|DIV/0)\\!|#NAME[?])");
     }
