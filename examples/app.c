@@ -5,7 +5,8 @@
  *     cc app.c $(pkg-config --cflags --libs columba) -o app
  *     COLUMBA_GATEWAY=https://… APP_JWT=… APP_PASSPHRASE=… ./app ada-data bob "Hello"
  *
- * The JWT names the user and the device. The passphrase encrypts the folder's keys and messages.
+ * The JWT names the user. A new folder is a new device, and names itself unless the JWT does. The
+ * passphrase encrypts the folder's keys and messages.
  */
 #include <columba_gateway.h>
 #include <columba_secure.h>
@@ -54,15 +55,14 @@ static struct columba_store *store_open(struct columba_client *client,
     struct columba_error_info error;
     const char *passphrase = setting("APP_PASSPHRASE");
     const char *user = columba_client_user(client);
-    const char *device = columba_client_device(client);
     const struct columba_secure_new key_file = {
-        .path = "store.keys", .user = user, .device = device, .passphrase = passphrase};
+        .path = "store.keys", .user = user, .passphrase = passphrase};
     struct columba_secure *keys = columba_secure_open(client, &key_file, &error);
     if (keys == NULL) { /* without keys, the store would send unencrypted */
         fail("keys", error.text);
     }
     const struct columba_store_new store_file = {
-        .path = "store", .user = user, .device = device, .passphrase = passphrase, .secure = keys};
+        .path = "store", .user = user, .passphrase = passphrase, .secure = keys};
     struct columba_store *store = columba_store_open(client, &store_file, &error);
     if (store == NULL) {
         fail("store", error.text);

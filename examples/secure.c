@@ -86,7 +86,7 @@ int main(int argc, char **argv)
     struct columba_client *client = columba_client_create(options, &error);
     columba_options_destroy(options);
 
-    const struct columba_secure_new open = {.path = argv[1], .user = argv[2], .device = "example"};
+    const struct columba_secure_new open = {.path = argv[1], .user = argv[2]};
     struct columba_secure *device = client ? columba_secure_open(client, &open, &error) : NULL;
     if (device == NULL) {
         fprintf(stderr, "%s\n", error.text);

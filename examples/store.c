@@ -55,7 +55,7 @@ int main(int argc, char **argv)
     }
     struct columba_error_info error = {.code = COLUMBA_ERROR_OK};
     struct columba_client *client = columba_client_create(options, &error);
-    const struct columba_store_new open = {.path = argv[1], .user = argv[2], .device = "example"};
+    const struct columba_store_new open = {.path = argv[1], .user = argv[2]};
     struct columba_store *store = columba_store_open(client, &open, &error);
     struct columba_list *garden = columba_store_messages(store, argv[3], 20);
     if (text != NULL && garden != NULL) {

@@ -1,5 +1,6 @@
 /* Methods for users' devices: presence, safety numbers, linking and unlinking. */
 #include "client/bridge/internal.h"
+#include "client/secure/device_lists/standing.h"
 
 static void presence_render(struct bridge_call *call, const struct input *input)
 {
@@ -37,13 +38,28 @@ static void devices_list(struct bridge_call *call, const struct input *input)
                  devices_render);
 }
 
-static void push_token_set(struct bridge_call *call, const struct input *input)
+static void push_token_store(struct bridge_call *call, const struct input *input)
 {
     const struct columba_bridge *bridge = call->bridge;
+    if (secure_standing(bridge->secure) == STANDING_NAME_TAKEN) {
+        bridge_fail(call, ERR_NOT_ALLOWED, NAME_TAKEN_TEXT);
+        return;
+    }
     bridge_await(call,
                  columba_device_set_push(bridge->client, bridge->user, bridge->device,
                                          input->token.text, NULL),
                  NULL);
+}
+
+/* The nodes keep one token for each name, so the device first finds out whose its name is. */
+static void push_token_set(struct bridge_call *call, const struct input *input)
+{
+    struct columba_secure *secure = call->bridge->secure;
+    if (secure != NULL && secure_standing(secure) == STANDING_UNKNOWN) {
+        bridge_await(call, columba_secure_person(secure, NULL, NULL), push_token_store);
+    } else {
+        push_token_store(call, input);
+    }
 }
 
 static void person_render(struct bridge_call *call, const struct input *input)
@@ -120,6 +136,9 @@ static void device_bar(struct bridge_call *call, const struct input *input)
     if (error->code != COLUMBA_ERROR_OK && !was_never_linked) {
         call->error = *error;
         return;
+    }
+    if (is_self && secure_standing(bridge->secure) == STANDING_NAME_TAKEN) {
+        return; /* the nodes would bar the device that has the name */
     }
     bridge_await(
         call, columba_device_unlink(bridge->client, bridge->user, input->device.text, NULL), NULL);

@@ -254,7 +254,7 @@ static void live_wait(struct bridge_call *call, const struct input *input)
 {
     struct columba_store_status status;
     columba_store_status_get(call->bridge->store, &status);
-    if (status.state == COLUMBA_STORE_LIVE) {
+    if (status.state == COLUMBA_STORE_LIVE || status.state == COLUMBA_STORE_NEEDS_LINK) {
         status_get(call, input);
     } else {
         bridge_wait(call, live_wait);

@@ -254,14 +254,14 @@ void render_conversation(struct output *output, const struct columba_bridge *bri
 
 void render_status(struct output *output, const struct columba_bridge *bridge)
 {
-    static const char *const states[] = {"offline", "catchingUp", "live", "stopped"};
+    static const char *const states[] = {"offline", "catchingUp", "live", "stopped", "needsLink"};
     struct columba_store_status status = bridge->suspended_status;
     struct columba_archive_status archive = bridge->suspended_archive;
     if (!bridge->is_suspended) {
         columba_store_status_get(bridge->store, &status);
         columba_archive_status_get(bridge->store, &archive);
     }
-    COLUMBA_ASSERT(status.state <= COLUMBA_STORE_STOPPED);
+    COLUMBA_ASSERT(status.state <= COLUMBA_STORE_NEEDS_LINK);
     output_text(output, "state", bridge->is_suspended ? "suspended" : states[status.state]);
     output_number(output, "queued", status.queued);
     output_number(output, "failed", status.failed);

@@ -276,6 +276,14 @@ bool session_row_set(struct columba_future *future, const struct columba_session
     return row == NULL || session_item_row_set(future, item, row);
 }
 
+static bool is_undecrypted(const struct columba_future *future, const struct session_item *item)
+{
+    const struct session_page *page = future->state;
+    const struct columba_session_page *given = &future->result.session;
+    return page->session->opener != NULL && !item->is_gone && item->place < given->count &&
+           given->events[item->place].message.problem == COLUMBA_ERROR_WRONG_KEY;
+}
+
 /* The device has the page. Only now is anything taken as told: until here it may fail, or go. */
 static void page_hand_out(struct columba_future *future)
 {
@@ -288,7 +296,8 @@ static void page_hand_out(struct columba_future *future)
         }
         /* Nobody asks which of a channel's followers have got a message. */
         bool is_of_channel = id_equal(&event->conversation, &page->channel);
-        if (event->kind == HAPPENED_MESSAGE && !event->is_own && !is_of_channel) {
+        if (event->kind == HAPPENED_MESSAGE && !event->is_own && !is_of_channel &&
+            !is_undecrypted(future, &page->items[i])) {
             delivered_give(&session->delivered, &event->conversation, &event->message);
         }
     }
@@ -626,6 +635,39 @@ static void renewal_is_due(struct alarm *alarm)
     call_end(future);
 }
 
+static void page_admit(struct columba_future *future)
+{
+    const struct session_page *page = future->state;
+    struct session_opener *opener = page->session->opener;
+    if (opener != NULL && opener->admits != NULL && !page->is_last) {
+        opener->held = future;
+        if (!opener->admits(opener)) {
+            return;
+        }
+        opener->held = NULL;
+    }
+    page_ask(future);
+}
+
+void session_admitted(struct session_opener *opener)
+{
+    struct columba_future *future = opener->held;
+    if (future != NULL) {
+        opener->held = NULL;
+        page_ask(future);
+        call_end(future);
+    }
+}
+
+void session_unadmitted(struct session_opener *opener, const struct columba_error_info *error)
+{
+    struct columba_future *future = opener->held;
+    if (future != NULL) {
+        future->error = *error;
+        future_done(future);
+    }
+}
+
 static struct columba_future *session_ask(struct columba_session *session,
                                           const struct columba_call *call, bool is_last)
 {
@@ -658,7 +700,7 @@ static struct columba_future *session_ask(struct columba_session *session,
         future->state = page;
         future->session = session;
         session->asking = future;
-        call_when_timed(future, page_ask);
+        call_when_timed(future, page_admit);
     }
     return call_end(future);
 }
@@ -672,6 +714,7 @@ void session_forget(struct columba_session *session)
     session->asking = NULL;
     if (session->opener != NULL) {
         session->opener->page = NULL;
+        session->opener->held = NULL;
     }
 }
 

@@ -7,8 +7,7 @@
  * from any other; keys, groups and their changes are the library's affair:
  *
  *     struct columba_secure *secure = columba_secure_open(
- *         client, &(struct columba_secure_new){.path = "alice.keys", .user = "alice",
- *                                              .device = "phone"}, &error);
+ *         client, &(struct columba_secure_new){.path = "alice.keys", .user = "alice"}, &error);
  *     struct columba_session *session = columba_secure_session(secure);
  *     columba_secure_send(secure, &(struct columba_message_send){.to = "garden", .body = "hello",
  *                                                                .body_bytes = 5}, NULL);
@@ -65,10 +64,11 @@ extern "C" {
 struct columba_secure;
 
 struct columba_secure_new {
-    size_t size;        /* 0, or sizeof */
-    const char *path;   /* of the file; its folder must be there */
-    const char *user;   /* whose device it is */
-    const char *device; /* a name, of one of this user's devices; one file each */
+    size_t size;      /* 0, or sizeof */
+    const char *path; /* of the file; its folder must be there */
+    const char *user; /* whose device it is */
+    /* NULL: the name in the client's JWT, or else the file's; a new file gets a random one. */
+    const char *device;
     /* What the file is sealed with, as in columba_store_new; both NULL: it is not. */
     const uint8_t *store_key; /* COLUMBA_KEY_BYTES */
     const char *passphrase;
@@ -95,7 +95,7 @@ COLUMBA_API void columba_secure_close(struct columba_secure *secure);
  * device was not in, the nodes have altered or replayed it, or withhold what came before it. It
  * belongs to the device: do not destroy it, and open no other one with this device's name. A page
  * fails, and comes again with the next question, where the nodes cannot be asked for what it
- * takes.
+ * takes. NOT_ALLOWED: this device is not linked, and a linked one has its name.
  *
  * Events are those of columba_session.h, and each brings what is new and nothing else, as every
  * text can be opened once:
@@ -318,6 +318,7 @@ struct columba_secure_user {
     bool is_linked;   /* this device is one of its own user's */
     /* Why what the nodes show now is refused, and what was known before holds; "": it is not. */
     const char *problem;
+    const char *own_name; /* of this device, for columba_secure_link on another one */
 };
 
 /* What the user's devices say, now. `user` NULL: this device's own. INVALID (a name). */

@@ -1,12 +1,15 @@
 /*
  * libcolumba_store: a device's conversations, and what it has still to send, in a file.
  *
- * The whole use of it, in a program that shows a conversation:
+ * A program that shows a conversation and writes there, with end-to-end encryption:
  *
  *     struct columba_error_info error;
- *     struct columba_store *store = columba_store_open(
+ *     struct columba_secure *keys = columba_secure_open(
+ *         client, &(struct columba_secure_new){.path = "alice.keys", .user = "alice",
+ *                                              .passphrase = secret}, &error);
+ *     struct columba_store *store = keys == NULL ? NULL : columba_store_open(
  *         client, &(struct columba_store_new){.path = "alice.columba", .user = "alice",
- *                                             .device = "laptop"}, &error);
+ *                                             .passphrase = secret, .secure = keys}, &error);
  *     struct columba_list *garden = columba_store_messages(store, "garden", 50);
  *     columba_store_send(store, &(struct columba_message_send){.to = "garden", .body = "hello",
  *                                                              .body_bytes = 5}, NULL);
@@ -17,7 +20,7 @@
  *         columba_dispatch(client, -1);
  *     }
  *
- * Opened so, without `secure`, it sends what the nodes can read; see Secrets, below.
+ * Without `secure`, it sends what the nodes can read; see Secrets, below.
  *
  * The store is one SQLite file, which columba_store_open makes where there is none. From then on it
  * works inside columba_dispatch, without a call: it listens as a device of its user (a
@@ -106,10 +109,12 @@ struct columba_secure; /* columba_secure.h */
 #define COLUMBA_STORE_TRUSTS_PLAIN 1
 
 struct columba_store_new {
-    size_t size;        /* 0, or sizeof */
-    const char *path;   /* of the file; its folder must be there */
-    const char *user;   /* whose conversations */
-    const char *device; /* a name, of one of this user's devices; one file each */
+    size_t size;      /* 0, or sizeof */
+    const char *path; /* of the file; its folder must be there */
+    const char *user; /* whose conversations */
+    /* NULL: the name of `secure`, of the client's JWT, or else the file's; a new file gets a random
+     * one. */
+    const char *device;
     /* Read along while another process has it open: nothing is fetched, sent or changed
      * (INVALID). The file must be there (NOT_FOUND); `device` may be NULL. `secure` only gets the
      * keys of the stored messages, for their edits and reactions. */
@@ -131,9 +136,9 @@ struct columba_store_new {
     struct columba_secure *secure;
     /* What the file is sealed with: COLUMBA_KEY_BYTES random bytes (from the system's key ring,
      * say), or a passphrase, byte for byte (Argon2id: the call blocks a moment, and takes 64 MiB).
-     * Neither is kept. Both NULL: it is not sealed, which is INVALID where `secure` is. A file
-     * keeps to what it was made with, until columba_reseal. What was altered is CORRUPT when it is
-     * read, and stops the store. */
+     * Neither is kept. Both NULL: it is not sealed, which is INVALID if the file of `secure` is
+     * sealed. A file keeps to what it was made with, until columba_reseal. What was altered is
+     * CORRUPT when it is read, and stops the store. */
     const uint8_t *store_key;
     const char *passphrase;
     /* With `secure`: where all that this file has seen of a conversation was plain, as of one that
@@ -185,6 +190,11 @@ enum columba_store_state {
      * another cluster's user), DISK_FULL, IO, CORRUPT. The file can still be read. Close it and
      * open it again once the reason is gone. */
     COLUMBA_STORE_STOPPED,
+    /* In place of LIVE: the keys are not those of a linked device, as after a reinstallation, so
+     * nobody encrypts for them. Call columba_secure_link on a linked device, or
+     * columba_secure_reset here if all are lost; `error` says so. It then becomes LIVE by itself.
+     */
+    COLUMBA_STORE_NEEDS_LINK,
 };
 
 struct columba_store_status {

@@ -543,6 +543,8 @@ void session_forget(struct columba_session *session);
 void session_restart(struct columba_session *session);
 /* Who opens the messages of a session's pages before these are handed out. */
 struct session_opener {
+    /* May be NULL. False: the request is held until session_admitted or session_unadmitted. */
+    bool (*admits)(struct session_opener *opener);
     /* Ends with session_opened, or with session_unopened: then the page comes again. */
     void (*open)(struct session_opener *opener);
     /* The application has what was handed out. */
@@ -551,7 +553,11 @@ struct session_opener {
     void (*closed)(struct session_opener *opener);
     struct columba_future *page; /* NULL: none, or nobody waits for it any more */
     size_t event_room;           /* of that page */
+    struct columba_future *held; /* NULL: no request is */
 };
+/* Both do nothing if no request is held. */
+void session_admitted(struct session_opener *opener);
+void session_unadmitted(struct session_opener *opener, const struct columba_error_info *error);
 void session_open_by(struct columba_session *session, struct session_opener *opener);
 /* Events of the opener's page, to be changed. */
 struct columba_session_event *session_events(struct session_opener *opener, size_t *out_count);
@@ -589,6 +595,7 @@ uint64_t inbox_left_version(const struct columba_future *future, size_t entry);
 /* secure/secure.c, for the device's store: whether the keys are this device's, on this client. */
 bool secure_is_of(const struct columba_secure *secure, const struct columba_client *client,
                   const char *user, const char *device);
+const char *secure_device_name(const struct columba_secure *secure);
 bool secure_is_sealed(const struct columba_secure *secure);
 /* False for NULL. */
 bool secure_allows_moderation(const struct columba_secure *secure);

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "client/runtime/device_name.h"
 #include "client/runtime/library.h"
 #include "client/runtime/path.h"
 
@@ -102,14 +103,15 @@ struct device *device_create(const char *path, const char *user, const char *nam
     device_init(device);
     device->path = path_copy(path);
     device->user = strdup(user);
-    device->name = strdup(name);
+    device->name = name != NULL ? strdup(name) : device_name_create();
+    device->adopts_name = name == NULL;
     if (device->path == NULL || device->user == NULL || device->name == NULL) {
         error_fill(out_error, ERR_NO_MEMORY, "%s", error_text(ERR_NO_MEMORY));
         device_close(device);
         return NULL;
     }
     device->credential_size =
-        credential_make(slice_of_text(user), slice_of_text(name), device->credential);
+        credential_make(slice_of_text(user), slice_of_text(device->name), device->credential);
     return device;
 }
 

@@ -15,7 +15,7 @@
  *   table "mls welcomes", partition DEVICE   which of those rows have a welcome for the device
  *   a register "mls roster USER"             which devices are the user's: roster.h
  *   table "mls devices", partition USER      what each of them can be added by at any time: its
- *       last-resort package
+ *       last-resort package, by its name. One whose name is taken has a row by its key instead
  *   table "mls counts"                       how often a device's file was used: rollback.c
  *   table "mls setbacks", partition CONVERSATION    that commits were lost: setback.c
  *   table "mls packages", partition DEVICE   key packages, in batches
@@ -71,6 +71,7 @@
  *   transfer.c   files on their way
  *   event.c      a session's event: what is sealed in it, and the event opened
  *   question.c   questions as calls of a client
+ *   standing.c   whether this device is linked, and may use its name
  *   admission.c  getting into a group, and letting in, between messages
  *   secure.c     all of it on a client: columba_secure.h
  *   store_session.c   for a store: the session that it reads, and notices for its application
@@ -92,6 +93,7 @@
 #include "client/mls/mls.h"
 #include "client/secure/ask.h"
 #include "client/secure/device_lists/roster.h"
+#include "client/secure/device_lists/standing.h"
 #include "client/database/database.h"
 #include "proto/change.h"
 
@@ -262,6 +264,7 @@ struct device {
     pid_t lock_owner;
     char *user;
     char *name;
+    bool adopts_name; /* that its file has, as the application gave none */
     uint8_t credential[CREDENTIAL_MAX_BYTES];
     size_t credential_size;
     struct mls_environment environment;
@@ -313,6 +316,7 @@ struct device {
     struct slice shown;               /* the roster that the nodes show, or are offered */
     const char *problem;              /* with it; NULL: none */
     bool is_listed;                   /* this device is in its user's roster */
+    enum standing standing;           /* as of the last look at that roster */
     bool is_refresh;                  /* what is known of them will do */
     task_step own_looked;
     task_step own_offered;
@@ -430,7 +434,7 @@ struct device {
 
 /* ---- device.c ---- */
 
-/* NULL, and why: as columba_secure_open. */
+/* NULL, and why: as columba_secure_open. Without a `name` it has its file's, or a random one. */
 struct device *device_open(const char *path, const char *user, const char *name,
                            const struct file_secret *secret, struct columba_error_info *out_error);
 /* `identity` lives as long as the device; NULL: the connection is plain. Before any task. */
@@ -499,10 +503,6 @@ bool rollback_is_stale(struct device *device);
 bool rollback_renewed(struct device *device);
 
 /* ---- people.c ---- */
-
-#define NOT_LISTED_TEXT                                                                            \
-    "this device is not linked to its user, or was unlinked: link it from a linked device by "     \
-    "comparing digits"
 
 /* Asks the nodes for these users' rosters. What they have to be is judged, and known from then on.
  */

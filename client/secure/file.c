@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "base/name.h"
 #include "client/runtime/library.h"
 #include "client/secure/device.h"
 #include "client/secure/messages/envelope.h"
@@ -163,6 +164,24 @@ static void owner_make(struct device *device)
                        of_bytes(mls_identity_seed(device->identity))));
 }
 
+/* After a failure the device keeps the name that it had. */
+static void name_adopt(struct device *device, struct slice stored)
+{
+    if (name_problem(stored) != NULL) {
+        database_fail(&device->database, ERR_CORRUPT, "its device's name cannot be read");
+        return;
+    }
+    char *name = strndup((const char *)stored.data, stored.size);
+    if (name == NULL) {
+        database_fail(&device->database, ERR_NO_MEMORY, "out of memory for its device's name");
+        return;
+    }
+    free(device->name);
+    device->name = name;
+    device->credential_size =
+        credential_make(slice_of_text(device->user), slice_of_text(name), device->credential);
+}
+
 static void owner_load(struct device *device)
 {
     struct database *database = &device->database;
@@ -171,6 +190,9 @@ static void owner_load(struct device *device)
     if (!database_row(database, statement)) {
         database_fail(database, ERR_CORRUPT, "it does not record its owner");
         return;
+    }
+    if (device->adopts_name) {
+        name_adopt(device, column_bytes(statement, 1));
     }
     if (!slice_equal(column_bytes(statement, 0), slice_of_text(device->user)) ||
         !slice_equal(column_bytes(statement, 1), slice_of_text(device->name))) {

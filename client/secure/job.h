@@ -33,6 +33,13 @@ struct columba_secure {
     struct columba_future *ahead[AHEAD_MAX]; /* those behind it, by their index; NULL: not asked */
     struct alarm pause;                      /* ask.after_ms */
     struct alarm publishing;
+    struct {
+        enum standing reviewed;
+        struct alarm poll;
+        bool is_polling;
+        uint64_t since_ms;  /* it has been waiting to be linked */
+        struct alarm *bell; /* the store's */
+    } standing;
     struct columba_future *sweeping; /* admission.c: a page of the inbox */
     uint64_t sweep_due_ms;
     struct scrub scrub;
@@ -83,6 +90,9 @@ void job_wait(struct columba_future *future, struct job *job);
 void job_end(struct job *job, const struct columba_error_info *error);
 /* The job is not, and neither is the future: for want of memory, as one sentence. */
 void job_refuse(struct job *job, struct columba_future *future);
+
+/* Publishes the key packages now, instead of at the next interval. */
+void secure_publish(struct columba_secure *secure);
 
 /* handover.c: a call that is one job, and the `done` that just ends it. */
 struct columba_future *job_call(struct columba_secure *secure, task_step step,

@@ -186,6 +186,7 @@ static uint64_t pause_ms(struct columba_secure *secure)
 void secure_go(struct columba_secure *secure)
 {
     struct device *device = secure->device;
+    standing_review(secure);
     while (secure->asking == NULL && list_is_empty(&secure->pause.link)) {
         if (device->series.at == 0) {
             ahead_drop(secure); /* of a series that ended early */

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "client/runtime/device_name.h"
 #include "client/runtime/login.h"
 #include "base/name.h"
 #include "client/include/columba_secure.h"
@@ -516,6 +517,7 @@ static void published(struct task *task, const struct columba_error_info *error)
     alarm_set(secure->client, &secure->publishing,
               secure->is_published || is_offline ? PUBLISH_EACH_MS : PUBLISH_AGAIN_MS);
     job_free(job);
+    standing_published(secure, error);
     if (secure->is_published) {
         person_update(secure);
     }
@@ -524,15 +526,19 @@ static void published(struct task *task, const struct columba_error_info *error)
     }
 }
 
-static void publish(struct alarm *alarm)
+void secure_publish(struct columba_secure *secure)
 {
-    struct columba_secure *secure = container_of(alarm, struct columba_secure, publishing);
     struct job *job = job_new(secure, packages_publish, published);
     if (job == NULL) {
-        alarm_set(secure->client, alarm, PUBLISH_AGAIN_MS);
+        alarm_set(secure->client, &secure->publishing, PUBLISH_AGAIN_MS);
     } else {
         job_begin(job);
     }
+}
+
+static void publish(struct alarm *alarm)
+{
+    secure_publish(container_of(alarm, struct columba_secure, publishing));
 }
 
 /* ---- open and close ---- */
@@ -574,6 +580,25 @@ static struct device *device_of_cluster(const struct columba_client *client,
     return device;
 }
 
+/* The session judges the names, so it is opened first; and again if the file has chosen one. */
+static bool device_begin(struct columba_secure *secure, const struct columba_secure_new *open,
+                         struct columba_error_info *out_error)
+{
+    struct columba_session_new names = {.user = open->user,
+                                        .device = open->device != NULL ? open->device : "unnamed"};
+    secure->session = columba_session_open(secure->client, &names, out_error);
+    if (secure->session == NULL) {
+        return false;
+    }
+    secure->device = device_of_cluster(secure->client, open, out_error);
+    if (secure->device != NULL && open->device == NULL) {
+        names.device = secure->device->name;
+        columba_session_destroy(secure->session);
+        secure->session = columba_session_open(secure->client, &names, out_error);
+    }
+    return secure->device != NULL && secure->session != NULL;
+}
+
 static void file_hold(struct columba_secure *secure)
 {
     if (!secure->is_shared) {
@@ -581,10 +606,12 @@ static void file_hold(struct columba_secure *secure)
         database_do_once(&secure->device->database, "PRAGMA locking_mode = EXCLUSIVE");
     }
     scrub_begin(&secure->scrub, secure->client, &secure->device->database);
+    standing_begin(secure);
 }
 
 static void work_end(struct columba_secure *secure)
 {
+    standing_end(secure);
     scrub_end(&secure->scrub);
     questions_clear(secure);
     alarm_clear(&secure->publishing);
@@ -631,7 +658,7 @@ static bool secure_take(struct held_file *held, struct columba_error_info *out_e
     }
     session_restart(secure->session); /* it must be newer than the other process's */
     file_hold(secure);
-    publish(&secure->publishing);
+    secure_publish(secure);
     return true;
 }
 
@@ -655,6 +682,7 @@ static struct columba_secure *secure_open(struct columba_client *client,
         error_fill(error, ERR_IN_USE, RELEASED_TEXT);
         return NULL;
     }
+    open.device = device_name_of(client, open.device);
     if (!login_check_owner(client->login, open.user, open.device, error)) {
         return NULL;
     }
@@ -668,11 +696,8 @@ static struct columba_secure *secure_open(struct columba_client *client,
     questions_init(secure);
     list_init(&secure->transfers);
     alarm_init(&secure->publishing, publish);
-    /* It judges the names. */
-    secure->session = columba_session_open(
-        client, &(struct columba_session_new){.user = open.user, .device = open.device}, error);
-    secure->device = secure->session == NULL ? NULL : device_of_cluster(client, &open, error);
-    if (secure->device == NULL) {
+    if (!device_begin(secure, &open, error)) {
+        device_close(secure->device);
         columba_session_destroy(secure->session);
         free(secure);
         return NULL;
@@ -681,6 +706,7 @@ static struct columba_secure *secure_open(struct columba_client *client,
     file_hold(secure);
     device_speak_as(secure->device, client->identity);
     secure->device->allows_moderation = open.allows_moderation;
+    secure->opener.admits = standing_admits;
     secure->opener.open = page_open;
     secure->opener.taken = page_taken;
     secure->opener.closed = page_confirmed;
@@ -688,14 +714,14 @@ static struct columba_secure *secure_open(struct columba_client *client,
     secure->guard.encrypts = guard_encrypts;
     secure->guard.clear = guard_clear;
     client->dependents++;
-    login_set_owner(client->login, open.user, open.device, LOGIN_KEY_FILE,
+    login_set_owner(client->login, open.user, secure->device->name, LOGIN_KEY_FILE,
                     mls_identity_seed(secure->device->identity));
     secure->held =
         (struct held_file){.release = secure_release, .take = secure_take, .bind = secure_bind};
     list_append(&client->held_files, &secure->held.link);
     list_init(&secure->guard.link);
     list_append(&client->guards, &secure->guard.link);
-    publish(&secure->publishing);
+    secure_publish(secure);
     error_fill(error, COLUMBA_OK, "%s", "");
     return secure;
 }

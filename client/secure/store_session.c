@@ -15,6 +15,11 @@ bool secure_is_of(const struct columba_secure *secure, const struct columba_clie
            strcmp(secure->device->user, user) == 0 && strcmp(secure->device->name, device) == 0;
 }
 
+const char *secure_device_name(const struct columba_secure *secure)
+{
+    return secure->device->name;
+}
+
 void secure_retain(struct columba_secure *secure)
 {
     if (secure != NULL) {

@@ -368,6 +368,9 @@ static void page_came(struct columba_future *future, void *user)
     if (page->is_complete && !follower->is_complete) {
         inbox_read(store);
     }
+    if (page->count > 0) {
+        markers_release(store);
+    }
     bool begins_anew = is_outdated(follower, page);
     follower->is_complete = page->is_complete;
     columba_future_destroy(future);

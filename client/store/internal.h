@@ -106,6 +106,7 @@ struct markers {
     struct columba_future *sending;
     struct id conversation;
     struct id marker;
+    bool is_behind; /* the nodes lack a marker */
 };
 
 struct choices {
@@ -205,6 +206,7 @@ struct columba_store {
     char *path;
     char *user;
     char *device;
+    bool adopts_name; /* that the file has, as the application gave none */
     struct id user_id;
     struct arena scratch; /* of what is being written */
     struct arena opening; /* of post_open */
@@ -276,6 +278,8 @@ void markers_begin(struct columba_store *store);
 void markers_end(struct columba_store *store);
 /* A marker was moved. */
 void markers_wake(struct columba_store *store);
+/* Messages have come, and may be those that a marker was held back for. */
+void markers_release(struct columba_store *store);
 void choices_begin(struct columba_store *store);
 void choices_end(struct columba_store *store);
 /* Something was chosen; a draft has time. */

@@ -2,8 +2,10 @@
 
 #include <sodium.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "base/name.h"
 #include "client/store/lists/words.h"
 
 /* What this device has opened, or sent, is to be saved to its archive: archive_file.h. */
@@ -231,6 +233,26 @@ static void owner_check(struct database *database, bool is_read_only, struct sch
             "the store sends encrypted messages, but was opened without its device's keys");
     }
     owner->is_secure = owner->is_secure || was_secure;
+}
+
+void schema_adopt_name(struct database *database, char **device)
+{
+    if (database_number(database, "SELECT count(*) FROM pragma_table_info('owner')"
+                                  " WHERE name = 'device'") == 0) {
+        return;
+    }
+    sqlite3_stmt *owner = database_ask(database, "SELECT device FROM owner", NO_VALUES);
+    if (database_row(database, owner) && name_problem(column_bytes(owner, 0)) == NULL) {
+        const struct slice stored = column_bytes(owner, 0);
+        char *name = strndup((const char *)stored.data, stored.size);
+        if (name == NULL) {
+            database_fail(database, ERR_NO_MEMORY, error_text(ERR_NO_MEMORY));
+        } else {
+            free(*device);
+            *device = name;
+        }
+    }
+    database_enough(owner);
 }
 
 bool schema_open(struct database *database, bool is_read_only, struct schema_owner *owner)

@@ -25,5 +25,7 @@ bool schema_open(struct database *database, bool is_read_only, struct schema_own
 /* The file's random bytes for logins (runtime/login.h), made at the first call. Inside a writing
  * transaction, which it may fail. */
 void schema_seed(struct database *database, uint8_t out_seed[SCHEMA_SEED_BYTES]);
+/* Before schema_open: replaces the allocated name by the file's, if it has one. */
+void schema_adopt_name(struct database *database, char **device);
 
 #endif

@@ -7,8 +7,10 @@
 
 #include "client/runtime/login.h"
 #include "base/name.h"
+#include "client/runtime/device_name.h"
 #include "client/runtime/file_lock.h"
 #include "client/runtime/path.h"
+#include "client/secure/device_lists/standing.h"
 #include "client/store/chat/chat.h"
 #include "client/database/beside.h"
 #include "client/store/internal.h"
@@ -76,6 +78,10 @@ static bool database_ready(struct columba_store *store, const struct file_secret
     if (store->database.error == COLUMBA_OK) {
         const bool writes = is_copy || !store->is_read_only;
         database_begin(&store->database, writes ? DATABASE_MAKE_SURE : DATABASE_READ);
+        if (store->adopts_name) {
+            schema_adopt_name(&store->database, &store->device);
+            owner.device = store->device;
+        }
         if (schema_open(&store->database, store->is_read_only, &owner) && !store->is_read_only) {
             database_bind(&store->database, library_cluster_key(store->client));
             if (out_seed != NULL) {
@@ -124,7 +130,9 @@ static struct columba_store *store_make(struct columba_client *client,
     store->is_read_only = open->is_read_only;
     store->path = path_copy(open->path);
     store->user = strdup(open->user);
-    store->device = strdup(open->device != NULL ? open->device : "");
+    store->adopts_name = open->device == NULL && !open->is_read_only;
+    store->device = store->adopts_name ? device_name_create()
+                                       : strdup(open->device != NULL ? open->device : "");
     store->user_id = id_of_name(ID_USER, slice_of_text(open->user));
     store->changes = 1;
     arena_init(&store->scratch, memory_system(), STORE_ARENA_MAX_BYTES);
@@ -162,6 +170,7 @@ static void work_begin(struct columba_store *store)
 {
     encryption_begin(store);
     if (!store->is_read_only) {
+        secure_watch_standing(store->secure, &store->bell);
         archive_begin(store->archive);
         scrub_begin(&store->scrub, store->client, &store->database);
         trim_begin(store);
@@ -179,6 +188,7 @@ static void work_begin(struct columba_store *store)
 static void work_end(struct columba_store *store)
 {
     if (!store->is_read_only) {
+        secure_watch_standing(store->secure, NULL);
         follower_end(store);
         inbox_end(store);
         senders_end(store);
@@ -276,9 +286,8 @@ static bool arguments_check(const struct columba_client *client,
             "the device's key file is encrypted: give its store a store key or a passphrase too");
         return false;
     }
-    bool is_any_device = open->is_read_only && open->device == NULL;
     return name_check("user", open->user, out_error) &&
-           (is_any_device || name_check("device", open->device, out_error));
+           (open->device == NULL || name_check("device", open->device, out_error));
 }
 
 struct columba_store *columba_store_open(struct columba_client *client,
@@ -297,6 +306,10 @@ struct columba_store *columba_store_open(struct columba_client *client,
         error_fill(error, ERR_INVALID, "%s", refusal);
         return NULL;
     }
+    if (open.device == NULL && !open.is_read_only) {
+        open.device =
+            open.secure != NULL ? secure_device_name(open.secure) : device_name_of(client, NULL);
+    }
     if (!arguments_check(client, &open, error) ||
         !login_check_owner(client->login, open.user, open.device, error)) {
         return NULL;
@@ -312,7 +325,7 @@ struct columba_store *columba_store_open(struct columba_client *client,
         error_fill(error, COLUMBA_OK, "%s", "");
         client->dependents++;
         if (!open.is_read_only) { /* a reader sends nothing, and need not name a device */
-            login_set_owner(client->login, open.user, open.device, LOGIN_STORE,
+            login_set_owner(client->login, open.user, store->device, LOGIN_STORE,
                             slice_of(seed, sizeof(seed)));
         }
         sodium_memzero(seed, sizeof(seed));
@@ -390,7 +403,14 @@ static enum columba_store_state state_of(const struct columba_store *store)
     if (store->follower.session == NULL) {
         return COLUMBA_STORE_OFFLINE;
     }
-    return store->follower.is_complete ? COLUMBA_STORE_LIVE : COLUMBA_STORE_CATCHING_UP;
+    const enum standing standing = secure_standing(store->secure);
+    if (standing == STANDING_NAME_TAKEN) {
+        return COLUMBA_STORE_NEEDS_LINK; /* it may not catch up */
+    }
+    if (!store->follower.is_complete) {
+        return COLUMBA_STORE_CATCHING_UP;
+    }
+    return standing == STANDING_UNLINKED ? COLUMBA_STORE_NEEDS_LINK : COLUMBA_STORE_LIVE;
 }
 
 static uint32_t messages_count(struct columba_store *store, const char *sql)
@@ -422,6 +442,11 @@ void columba_store_status_get(struct columba_store *store, struct columba_store_
         error_fill(&out_status->error, ERR_CORRUPT, "%s", store->database.text);
     } else if (store->held.is_released) {
         error_fill(&out_status->error, ERR_IN_USE, RELEASED_TEXT);
+    } else if (out_status->state == COLUMBA_STORE_NEEDS_LINK &&
+               out_status->error.code == COLUMBA_ERROR_OK) {
+        const bool is_taken = secure_standing(store->secure) == STANDING_NAME_TAKEN;
+        error_fill(&out_status->error, ERR_NOT_ALLOWED, "%s",
+                   is_taken ? NAME_TAKEN_TEXT : NOT_LISTED_TEXT);
     }
 }
 

@@ -253,7 +253,8 @@ static void update_state(struct chat *chat)
 {
     struct columba_store_status status;
     columba_store_status_get(chat->store, &status);
-    bool has_come = status.state == COLUMBA_STORE_LIVE && chat->state != COLUMBA_STORE_LIVE;
+    bool has_come = status.state != chat->state && (status.state == COLUMBA_STORE_LIVE ||
+                                                    status.state == COLUMBA_STORE_NEEDS_LINK);
     bool is_in_trouble = status.error.code != COLUMBA_ERROR_OK;
     bool is_away = status.state == COLUMBA_STORE_OFFLINE && is_in_trouble;
     bool is_unlinked = status.error.code == COLUMBA_ERROR_UNLINKED;

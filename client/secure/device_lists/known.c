@@ -128,6 +128,17 @@ enum columba_error known_list_with(struct device *device, struct slice user, str
     return database_end(database);
 }
 
+bool known_lists_us(struct device *device)
+{
+    struct known known;
+    sqlite3_stmt *statement;
+    database_begin(&device->database, DATABASE_READ);
+    const bool is_there = known_open(device, slice_of_text(device->user), &known, &statement);
+    const bool lists = people_include_us(device, &known.roster);
+    known_close(statement, is_there);
+    return database_end(&device->database) == COLUMBA_OK && lists;
+}
+
 bool known_is_fresh(struct device *device, struct slice user)
 {
     struct known known;

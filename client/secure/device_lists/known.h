@@ -20,6 +20,8 @@ bool known_had(struct device *device, struct slice user, struct slice key);
  * there is none. Needs no task. */
 enum columba_error known_list_with(struct device *device, struct slice user, struct slice key,
                                    struct arena *arena, struct slice *out_list);
+/* Whether the file has this device as one of its user's. False too if it fails. Needs no task. */
+bool known_lists_us(struct device *device);
 bool known_is_fresh(struct device *device, struct slice user);
 /* Those of the users of whom a device is missing in device->group, or none is known. False: the
  * task has failed. */

@@ -1,6 +1,7 @@
 #include <sodium.h>
 #include <stdio.h>
 
+#include "base/assert.h"
 #include "client/secure/device.h"
 #include "client/secure/device_lists/known.h"
 #include "client/secure/recovery/escrow.h"
@@ -30,6 +31,27 @@ bool people_include_us(const struct device *device, const struct roster *roster)
     return listed != NULL && slice_equal(listed->key, own_key(device));
 }
 
+static enum standing standing_in(const struct device *device, const struct roster *own)
+{
+    if (own->bytes.size == 0) {
+        return STANDING_FIRST;
+    }
+    if (roster_find(own, slice_of_text(device->name)) == NULL) {
+        return STANDING_UNLINKED;
+    }
+    return people_include_us(device, own) ? STANDING_LINKED : STANDING_NAME_TAKEN;
+}
+
+/* `own`: our user's roster, which has been accepted. */
+static void standing_note(struct device *device, struct slice own)
+{
+    const struct roster_judge accepted = {.known_bytes = SIZE_MAX};
+    struct roster roster;
+    const char *problem = roster_read(slice_of_text(device->user), own, &accepted, &roster);
+    COLUMBA_ASSERT(problem == NULL);
+    device->standing = standing_in(device, &roster);
+}
+
 /* ---- what the nodes show ---- */
 
 /* False: the task has failed. */
@@ -51,6 +73,8 @@ static bool shown_take(struct device *device, const char *user, const struct ans
             : known_doubt(device, slice_of_text(user), device->problem);
     if (error != COLUMBA_OK) {
         task_fail(device, error, "%s", device->database.text);
+    } else if (strcmp(user, device->user) == 0) {
+        standing_note(device, device->problem == NULL ? device->shown : known.roster.bytes);
     }
     return error == COLUMBA_OK;
 }
@@ -111,6 +135,7 @@ static void offer_told(struct device *device, const struct answer *answer)
         task_fail(device, error, "%s", device->database.text);
         return;
     }
+    standing_note(device, device->shown);
     device->own_offered(device);
 }
 
@@ -262,35 +287,52 @@ static bool own_roster(struct device *device, struct known *out)
     return device->is_listed;
 }
 
-/* The key is in the last-resort package, which the nodes may have swapped: so the digits. */
-static void candidate_told(struct device *device, const struct answer *answer)
+/* The key is in a last-resort package, which the nodes may have swapped: so the digits choose it.
+ * Empty: the task has failed. */
+static struct slice candidate_find(struct device *device, const struct columba_row_page *page)
 {
     const struct task *task = device_task(device);
-    struct slice name = slice_of_text(task->members[0]);
-    struct mls_key_package_details details;
-    struct known known;
-    char digits[ROSTER_DIGITS_BYTES];
-    if (!own_roster(device, &known)) {
-        return;
+    const struct slice name = slice_of_text(task->members[0]);
+    bool is_waiting = false;
+    for (size_t i = 0; i < page->row_count; i++) {
+        struct mls_key_package_details details;
+        char digits[ROSTER_DIGITS_BYTES];
+        if (mls_peek_key_package(column_of(&page->rows[i], "package"), &details) != MLS_OK) {
+            continue;
+        }
+        const struct slice key = details.credential.signature_key;
+        roster_device_digits(slice_of_text(device->user), name, key, digits);
+        if (roster_digits_equal(digits, task->digits)) {
+            return task_copy(device, key);
+        }
+        is_waiting = is_waiting || slice_equal(column_of(&page->rows[i], "device"), name);
     }
-    if (mls_peek_key_package(column_of(first_row(answer), "package"), &details) != MLS_OK) {
-        task_fail(device, ERR_NOT_FOUND,
-                  "%s has no device %s waiting to be linked: open that device first", device->user,
-                  task->members[0]);
-        return;
-    }
-    struct slice key = task_copy(device, details.credential.signature_key);
-    if (key.data == NULL) {
-        return;
-    }
-    roster_device_digits(slice_of_text(device->user), name, key, digits);
-    const struct roster_act *listed = roster_find(&known.roster, name);
-    if (!roster_digits_equal(digits, task->digits)) {
+    if (is_waiting) {
         task_fail(device, ERR_WRONG_KEY,
                   "device %s has different digits on the nodes: if you entered the digits that it "
                   "displays, someone is intercepting the link",
                   task->members[0]);
-    } else if (listed != NULL && slice_equal(listed->key, key)) {
+    } else {
+        task_fail(device, ERR_NOT_FOUND,
+                  "%s has no device %s waiting to be linked: open that device first", device->user,
+                  task->members[0]);
+    }
+    return slice_of(NULL, 0);
+}
+
+static void candidates_told(struct device *device, const struct answer *answer)
+{
+    const struct slice name = slice_of_text(device_task(device)->members[0]);
+    struct known known;
+    if (!own_roster(device, &known)) {
+        return;
+    }
+    const struct slice key = candidate_find(device, answer->rows);
+    if (key.size == 0) {
+        return;
+    }
+    const struct roster_act *listed = roster_find(&known.roster, name);
+    if (listed != NULL && slice_equal(listed->key, key)) {
         task_finish(device);
     } else if (listed == NULL && known.roster.device_count == ROSTER_DEVICES_MAX) {
         task_fail(device, ERR_TOO_LARGE, "a user can have at most %u devices: unlink one first",
@@ -302,18 +344,12 @@ static void candidate_told(struct device *device, const struct answer *answer)
 
 static void link_entered(struct device *device)
 {
-    struct id id = id_of_name(ID_DEVICE, slice_of_text(device_task(device)->members[0]));
-    struct slice row = task_copy(device, slice_of(id.bytes, ID_BYTES));
-    if (row.data != NULL) {
-        device_ask(device,
-                   &(struct ask){.type = ASK_GET,
-                                 .of.read = {.table = "mls devices",
-                                             .partition = device->user,
-                                             .partition_bytes = strlen(device->user),
-                                             .row = row.data,
-                                             .row_bytes = row.size}},
-                   candidate_told);
-    }
+    device_ask(device,
+               &(struct ask){.type = ASK_SCAN,
+                             .of.range = {.table = "mls devices",
+                                          .partition = device->user,
+                                          .partition_bytes = strlen(device->user)}},
+               candidates_told);
 }
 
 void people_link(struct device *device)

@@ -63,7 +63,8 @@ static const struct columba_secure_device *devices_copy(struct columba_future *f
 }
 
 /* False: no memory, and the future has failed. */
-static bool person_fill(struct columba_future *future, const struct task *task)
+static bool person_fill(struct columba_future *future, const struct task *task,
+                        const char *own_name)
 {
     const struct person *person = task->person;
     struct columba_secure_user *out = &future->result.person;
@@ -74,6 +75,7 @@ static bool person_fill(struct columba_future *future, const struct task *task)
            (out->digits = call_copy(future, slice_of_text(person->number))) != NULL &&
            (out->problem = call_copy(
                 future, slice_of_text(person->problem == NULL ? "" : person->problem))) != NULL &&
+           (out->own_name = call_copy(future, slice_of_text(own_name))) != NULL &&
            (out->devices = devices_copy(future, &person->known.roster)) != NULL;
 }
 
@@ -81,9 +83,11 @@ static void person_told(struct task *task, const struct columba_error_info *erro
 {
     struct job *job = container_of(task, struct job, task);
     struct columba_future *future = job->future;
-    if (future == NULL || error->code != COLUMBA_ERROR_OK || person_fill(future, task)) {
+    if (future == NULL || error->code != COLUMBA_ERROR_OK ||
+        person_fill(future, task, job->secure->device->name)) {
         if (future != NULL && error->code == COLUMBA_ERROR_OK) {
             future->result_kind = RESULT_PERSON;
+            standing_hasten(job->secure);
         }
         job_end(job, error);
     } else {

@@ -145,17 +145,41 @@ static struct mls_key_package *last_resort(struct device *device)
     return package;
 }
 
-/* Of a device that is not linked yet too: it is let in by them. */
-static void package_publish(struct device *device)
+static void key_row_published(struct device *device, const struct answer *answer)
 {
-    struct mls_key_package *package = last_resort(device);
-    if (package == NULL) {
+    (void)answer;
+    task_finish(device);
+}
+
+/* The rows of its name are another device's, so it waits to be linked in a row of its key. That
+ * row names no device, because a sender adds one device for each name that it reads. */
+static void key_row_publish(struct device *device, struct slice package)
+{
+    const struct slice key = mls_identity_signature_key(device->identity);
+    struct columba_row_column *column = task_allocate(device, sizeof(*column));
+    if (column == NULL) {
         return;
     }
-    struct slice message = task_copy(device, mls_key_package_message(package));
-    mls_key_package_destroy(package);
+    *column = (struct columba_row_column){.name = "package",
+                                          .value = package.data,
+                                          .value_bytes = package.size,
+                                          .lifetime_s = WELCOME_LIFETIME_S};
+    escrow_then_ask(device, NULL,
+                    &(struct ask){.type = ASK_PUT,
+                                  .of.write = {.table = "mls devices",
+                                               .partition = device->user,
+                                               .partition_bytes = strlen(device->user),
+                                               .row = key.data,
+                                               .row_bytes = key.size,
+                                               .columns = column,
+                                               .column_count = 1}},
+                    key_row_published);
+}
+
+static void name_row_publish(struct device *device, struct slice message)
+{
     struct id id = id_of_name(ID_DEVICE, slice_of_text(device->name));
-    struct slice row = message.data == NULL ? message : task_copy(device, slice_of(id.bytes, 16));
+    struct slice row = task_copy(device, slice_of(id.bytes, 16));
     struct columba_row_column *columns =
         row.data == NULL ? NULL : task_allocate(device, 2 * sizeof(columns[0]));
     if (columns == NULL) {
@@ -175,6 +199,21 @@ static void package_publish(struct device *device)
                                                .columns = columns,
                                                .column_count = 2}},
                     device_published);
+}
+
+/* Of a device that is not linked yet too: it is let in by them. */
+static void package_publish(struct device *device)
+{
+    struct mls_key_package *package = last_resort(device);
+    if (package == NULL) {
+        return;
+    }
+    const struct slice message = task_copy(device, mls_key_package_message(package));
+    mls_key_package_destroy(package);
+    if (message.data != NULL) {
+        (device->standing == STANDING_NAME_TAKEN ? key_row_publish : name_row_publish)(device,
+                                                                                       message);
+    }
 }
 
 static void file_checked(struct device *device)
@@ -295,10 +334,28 @@ static void claim_round(struct device *device)
     }
 }
 
+/* A device that has replaced another one of its name has only the row of its key, until it notices
+ * that it is linked. NULL: the row of its name is its own, or it has no other. */
+static const struct columba_row *key_row_find(const struct columba_row_page *page,
+                                              const struct columba_row *named, struct slice key)
+{
+    struct mls_key_package_details details;
+    for (size_t i = 0; i < page->row_count; i++) {
+        const struct columba_row *row = &page->rows[i];
+        if (slice_equal(slice_of(row->row, row->row_bytes), key)) {
+            const bool has_name =
+                mls_peek_key_package(column_of(named, "package"), &details) == MLS_OK &&
+                slice_equal(details.credential.signature_key, key);
+            return has_name ? NULL : row;
+        }
+    }
+    return NULL;
+}
+
 /* Only what the user's roster has: a row by itself is the nodes' word. False: the task has failed.
  */
 static bool newcomer_note(struct device *device, const char *owner, const struct roster *roster,
-                          const struct columba_row *row)
+                          const struct columba_row_page *page, const struct columba_row *row)
 {
     uint8_t credential[CREDENTIAL_MAX_BYTES];
     const struct roster_act *listed = roster_find(roster, column_of(row, "device"));
@@ -320,11 +377,15 @@ static bool newcomer_note(struct device *device, const char *owner, const struct
         return false;
     }
     struct newcomer noted = {.key = listed->key, .credential = task_copy(device, made)};
+    const struct columba_row *key_row = key_row_find(page, row, listed->key);
     if (!device->is_over) {
-        noted.last_resort = task_copy(device, column_of(row, "package"));
+        noted.last_resort =
+            task_copy(device, column_of(key_row != NULL ? key_row : row, "package"));
+    }
+    if (!device->is_over && key_row == NULL) { /* else the batches are its predecessor's */
+        device->unclaimed[device->unclaimed_count++] = &device->newcomers[device->newcomer_count];
     }
     if (!device->is_over) {
-        device->unclaimed[device->unclaimed_count++] = &device->newcomers[device->newcomer_count];
         device->newcomers[device->newcomer_count++] = noted;
     }
     return !device->is_over;
@@ -342,7 +403,7 @@ static void devices_told(struct device *device, size_t index, const struct answe
         device->absent = owner;
     }
     for (size_t i = 0; i < answer->rows->row_count && device->newcomer_count < most; i++) {
-        if (!newcomer_note(device, owner, &known.roster, &answer->rows->rows[i])) {
+        if (!newcomer_note(device, owner, &known.roster, answer->rows, &answer->rows->rows[i])) {
             return;
         }
     }

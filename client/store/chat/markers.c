@@ -1,7 +1,16 @@
 #include "client/store/internal.h"
 
 /* Read markers that the cluster does not know yet: one after the other, each as often as it takes.
- * A marker only ever moves forward, there as here, so nothing is lost by sending the newest. */
+ * A marker only ever moves forward, there as here, so nothing is lost by sending the newest.
+ *
+ * The nodes show a marker to the senders as a receipt. So it is sent only as far as the newest
+ * message that this device has read, and the rest is held back until that is decrypted. */
+
+#define IN_UNSENT_RANGE                                                                            \
+    " FROM message AS m WHERE m.conversation = c.id AND m.id > c.marker_sent AND m.id <= c.marker"
+#define RECEIPT                                                                                    \
+    "iif(EXISTS (SELECT 1" IN_UNSENT_RANGE " AND m.form = 1 AND m.state = 0),"                     \
+    " (SELECT m.id" IN_UNSENT_RANGE " AND m.form = 0 ORDER BY m.id DESC LIMIT 1), c.marker)"
 
 static void markers_go(struct markers *markers);
 
@@ -41,11 +50,14 @@ static void markers_go(struct markers *markers)
     struct columba_store *store = markers->retry.store;
     struct columba_future *sending = NULL;
     database_begin(&store->database, DATABASE_READ);
-    sqlite3_stmt *next = database_ask(&store->database,
-                                      "SELECT id, name, marker FROM conversation"
-                                      " WHERE marker > marker_sent AND name != '' LIMIT 1",
-                                      NO_VALUES);
-    bool is_found = database_row(&store->database, next);
+    sqlite3_stmt *next =
+        database_ask(&store->database,
+                     "SELECT id, name, " RECEIPT " AS receipt FROM conversation AS c"
+                     " WHERE marker > marker_sent AND name != ''"
+                     " ORDER BY receipt ISNULL LIMIT 1",
+                     NO_VALUES);
+    markers->is_behind = database_row(&store->database, next);
+    const bool is_found = markers->is_behind && sqlite3_column_type(next, 2) != SQLITE_NULL;
     if (is_found) {
         markers->conversation = column_id(next, 0);
         markers->marker = column_id(next, 2);
@@ -72,6 +84,13 @@ void markers_wake(struct columba_store *store)
 {
     if (store->markers.sending == NULL) {
         markers_go(&store->markers);
+    }
+}
+
+void markers_release(struct columba_store *store)
+{
+    if (store->markers.is_behind && list_is_empty(&store->markers.retry.alarm.link)) {
+        markers_wake(store);
     }
 }
 

@@ -70,7 +70,7 @@ export function switchTo(user = ""): void {
 /** Erases the keys even if the cluster is out of reach. Another device can remove this one later. */
 export async function signOut(user: string, device?: Device): Promise<void> {
   const status = await device?.status().catch(() => undefined);
-  if (device && status?.state === "live") {
+  if (device && (status?.state === "live" || status?.state === "needsLink")) {
     const signal = AbortSignal.timeout(UNLINK_TIMEOUT_MS);
     if (status.archive.exists) await device.syncArchive({}, { signal }).catch(console.warn);
     await device.unlink({ device: device.name }, { signal }).catch(console.warn);

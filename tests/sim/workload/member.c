@@ -80,7 +80,9 @@ bool member_is_displaced(struct member *member)
 
 bool member_is_ready(struct member *member)
 {
-    return status_of(member).state == COLUMBA_STORE_LIVE && member->secure->is_published;
+    const enum columba_store_state state = status_of(member).state;
+    return (state == COLUMBA_STORE_LIVE || state == COLUMBA_STORE_NEEDS_LINK) &&
+           member->secure->is_published;
 }
 
 bool member_has_sent_all(struct member *member)

@@ -38,10 +38,13 @@ static bool catch_up(struct archiving *it)
         columba_dispatch(it->tool->client, 100);
         columba_store_status_get(it->store, &status);
     } while (status.state != COLUMBA_STORE_LIVE && status.error.code == COLUMBA_ERROR_OK);
-    if (status.state != COLUMBA_STORE_LIVE) {
+    /* A recovery begins on a device that is not linked. */
+    const bool is_ready =
+        status.state == COLUMBA_STORE_LIVE || status.state == COLUMBA_STORE_NEEDS_LINK;
+    if (!is_ready) {
         tool_say_error(it->tool, "fetching new messages", &status.error);
     }
-    return status.state == COLUMBA_STORE_LIVE;
+    return is_ready;
 }
 
 static bool key_run(struct archiving *it)

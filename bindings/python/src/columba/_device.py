@@ -9,7 +9,7 @@ from uuid import UUID
 
 from ._client import Client
 from ._connection import create_client, envelope
-from ._device_name import create_name, stored_name
+from ._device_name import UNNAMED, own_name, stored_name
 from ._driver import log
 from ._encryption import Encryption
 from ._events import Event, to_event
@@ -67,7 +67,7 @@ class BaseDevice(Encryption, Profiles, Reporting):
         user: str,
         folder: FilePath,
         *,
-        name: str = "python",
+        name: str = UNNAMED,
         token: str | None = None,
         passphrase: str | None = None,
         encrypted: bool = True,
@@ -84,8 +84,8 @@ class BaseDevice(Encryption, Profiles, Reporting):
     ) -> None:
         """Opens or creates the device `name` of `user` in `folder`. This works offline.
 
-        The device in a JWT replaces the default `name`. To learn it, a `jwt` function is called
-        at once. If the JWT names only the user, a new device gets a random name, and keeps it.
+        Without `name`, a new device takes the one in its JWT, or else a random one, and keeps it.
+        To learn which, a `jwt` function is called at once.
 
         If the folder has no identity yet, `token` is exchanged for one, which blocks and needs a
         node. `passphrase` encrypts the keys and messages in the folder. With `encrypted=False`
@@ -110,18 +110,14 @@ class BaseDevice(Encryption, Profiles, Reporting):
                 save_identity(client, saved)
         if identity_file is None and saved.exists():
             identity_file = saved
-        if name == "python":
-            name = stored_name(Path(folder)) or name
+        given = stored_name(Path(folder)) if name == UNNAMED else name
         self._driver = self._driver_type(create_client(
             contacts, timeout, identity_file=identity_file, keyspace=keyspace, gateway=gateway,
-            jwt=first_jwt(jwt, needs_claims=name == "python"), ca_file=ca_file,
+            jwt=first_jwt(jwt, needs_claims=given is None), ca_file=ca_file,
             single_address=single_address))
-        named = to_str(lib.columba_client_device(self._driver.client))
-        self.name = named if named and name == "python" else name
-        is_new = not Path(folder, "store").exists() and not Path(folder, "store.keys").exists()
         try:
-            if name == "python" and gateway and jwt and not (named or identity_file) and is_new:
-                self.name = create_name(Path(folder))
+            claimed = to_str(lib.columba_client_device(self._driver.client))
+            self.name = (claimed or own_name(Path(folder))) if given is None else given
             self._supply_jwts(jwt)
             self._open_files(Path(folder), passphrase, encrypted, allow_moderation, trust_plain)
         except BaseException:
@@ -202,10 +198,13 @@ class BaseDevice(Encryption, Profiles, Reporting):
 
     @operation
     async def connect(self) -> None:
-        """Waits until the device has caught up. From then on, others can encrypt for it."""
+        """Waits until the device has caught up. From then on, others can encrypt for it.
+
+        A device that must be linked first returns too, and its status is then "needs_link".
+        """
         await self._request(lib.columba_connect)
-        if not await self._driver.until(lambda: self._checked_status().state == "live",
-                                        self._timeout):
+        if not await self._driver.until(
+                lambda: self._checked_status().state in ("live", "needs_link"), self._timeout):
             raise self._status().error or Error("TIMEOUT", "the device is still catching up")
 
     def _enqueue(self, body: str | bytes, to: str | None, to_user: str | None,

@@ -1,9 +1,12 @@
-"""Names a device whose JWT names only the user."""
+"""Names a device that neither the application nor its JWT names."""
 
 import os
 import secrets
 import tempfile
 from pathlib import Path
+
+# The default of `name`, which stands for none. Older folders have files under this very name.
+UNNAMED = "python"
 
 
 def stored_name(folder: Path) -> str | None:
@@ -24,3 +27,10 @@ def create_name(folder: Path) -> str:
         except FileExistsError:  # another process was first
             return stored_name(folder) or name
     return name
+
+
+def own_name(folder: Path) -> str:
+    """The name for a folder that stores none."""
+    if (folder / "store").exists() or (folder / "store.keys").exists():
+        return stored_name(folder) or UNNAMED  # another process may have just made all three
+    return create_name(folder)

@@ -152,7 +152,7 @@ class Member:
 class Status:
     """`queued` and `failed` count outgoing messages and changes; `error` is the latest problem."""
 
-    state: Literal["offline", "catching_up", "live", "stopped"]
+    state: Literal["offline", "catching_up", "live", "needs_link", "stopped"]
     queued: int
     failed: int
     error: Error | None

@@ -2,6 +2,8 @@ public struct Status: Hashable, Decodable, Sendable {
     /// A device that has `stopped` can still be read; `error` says why it has stopped.
     public enum State: String, Decodable, Sendable {
         case offline, catchingUp, live, stopped, suspended
+        /// Nobody encrypts for this device. Link it from another one, or reset the user's devices if all are lost.
+        case needsLink
     }
 
     public let state: State

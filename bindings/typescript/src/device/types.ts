@@ -46,7 +46,8 @@ export interface Problem {
 }
 
 export interface Status {
-  state: "offline" | "catchingUp" | "live" | "stopped" | "suspended";
+  /** With `needsLink`, nobody encrypts for this device: `link` it from another one, or call `resetDevices` if all are lost. */
+  state: "offline" | "catchingUp" | "live" | "needsLink" | "stopped" | "suspended";
   /** Messages and changes that have not been sent yet. */
   queued: number;
   /** Those that were given up: `retry` or `cancel` them. */

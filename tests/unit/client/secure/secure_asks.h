@@ -45,10 +45,11 @@ static inline void write_check(const struct device *device, const struct ask *as
     assert_int_equal(write->replaces, strcmp(write->table, "mls packages") == 0);
     for (size_t i = 0; i < write->column_count; i++) {
         const struct columba_row_column *column = &write->columns[i];
-        const bool invites = strcmp(write->table, "mls welcomes") == 0 ||
-                             strcmp(column->name, "welcome") == 0 ||
-                             (strcmp(write->table, "mls parts") == 0 &&
-                              *(const uint8_t *)write->row == PARTS_WELCOME);
+        const bool invites =
+            strcmp(write->table, "mls welcomes") == 0 || strcmp(column->name, "welcome") == 0 ||
+            (strcmp(write->table, "mls devices") == 0 && write->row_bytes == ROSTER_KEY_BYTES) ||
+            (strcmp(write->table, "mls parts") == 0 &&
+             *(const uint8_t *)write->row == PARTS_WELCOME);
         assert_int_equal(column->lifetime_s, invites ? 84 * 24 * 3600 : 0);
         assert_int_equal(column->rule,
                          strcmp(write->table, "mls counts") == 0 ? COLUMBA_RULE_GREATEST : 0);

@@ -454,7 +454,8 @@ static void a_call_that_is_refused_says_what_is_wrong_with_it(void **state)
     assert_names(columba_secure_add(bob.secure, &change, NULL), "member");
     assert_says(columba_secure_unlink(bob.secure, "pc", NULL), "bob has no device pc");
     assert_null(columba_secure_open(
-        bob.client, &(struct columba_secure_new){.path = folder, .user = "bob"}, &error));
+        bob.client, &(struct columba_secure_new){.path = folder, .user = "bob", .device = ""},
+        &error));
     assert_true(error.code == COLUMBA_ERROR_INVALID && strstr(error.text, "device") != NULL);
 }
 

@@ -161,7 +161,14 @@ static void packages_of_another_device_are_refused(void **state)
     snprintf(path, sizeof(path), "%s/bob-phone", folder);
     snprintf(kept, sizeof(kept), "%s/kept", folder);
     assert_int_equal(rename(path, kept), 0);
-    struct device *impostor = published("bob", "phone"); /* its rows take the place of bob's */
+    /* It is shown no list, so its rows take the place of bob's. */
+    struct entry *roster = register_of(roster_name("bob"), false);
+    const struct entry original = *roster;
+    roster->value = NULL;
+    roster->size = 0;
+    struct device *impostor = published("bob", "phone");
+    free(roster->value);
+    *roster = original;
     assert_non_null(strstr(say_try(ann).said, "nobody could read"));
     assert_int_equal(mls_group_member_count(ann->group->mls), 1);
     device_close(impostor);

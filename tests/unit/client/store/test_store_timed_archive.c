@@ -584,9 +584,10 @@ static void a_lost_devices_snapshots_go_some_time_after_it_is_removed(void **sta
     pass(3 * MINUTE);
     ENDS(columba_secure_reset(world.open.secure, NULL), OK);
     pass(MINUTE);
-    assert_int_equal(snapshot_count(), 3);
+    /* Two of each device. The new one has made its one-time packages only after the reset. */
+    assert_int_equal(snapshot_count(), 4);
     pass(2 * MINUTE);
-    assert_int_equal(snapshot_count(), 1);
+    assert_int_equal(snapshot_count(), 2);
 }
 
 /* ---- sharing: the clock stands still, so the store has done nothing by itself ---- */

@@ -103,7 +103,8 @@ export class Hub {
     if (!output.event) return this.handlers.get(output.id)?.(output);
     if (output.event === "list") return this.handlers.get(output.watch)?.(output);
     if (output.event === "status") {
-      if (output.status.state === "live" && this.status?.state !== "live") void this.loss.update();
+      const { state } = output.status;
+      if ((state === "live" || state === "needsLink") && this.status?.state !== state) void this.loss.update();
       this.status = output.status;
       this.publishStatus(this.clients);
     } else if (this.clients.size === 0) {

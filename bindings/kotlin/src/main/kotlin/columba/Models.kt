@@ -27,6 +27,10 @@ enum class ConnectionState {
     LIVE,
     STOPPED,
     SUSPENDED,
+
+    /** Nobody encrypts for this device. Link it from another one, or reset the user's devices if all are lost. */
+    @SerialName("needsLink")
+    NEEDS_LINK,
 }
 
 /** [queued] and [failed] count outgoing messages and changes. */

@@ -1,0 +1,96 @@
+"""Installations that share a name, replace a lost one, or are not linked."""
+
+from contextlib import ExitStack
+
+import columba
+import pytest
+
+
+@pytest.fixture
+def room(request):
+    return request.node.name.removeprefix("test_")
+
+
+@pytest.fixture
+def install(cluster, tmp_path, room):
+    with ExitStack() as stack:
+        def open_device(who, folder=None, **options):
+            user = f"{who} of {room}"
+            opened = stack.enter_context(columba.Device(
+                user, tmp_path / (folder or who), token=cluster.token(user), timeout=60, **options))
+            opened.connect()
+            return opened
+
+        yield open_device
+
+
+def say(sender, room, text):
+    number = sender.send(text, to=room)
+    sender.flush()
+    return number
+
+
+def test_each_installation_names_itself_and_keeps_that_name(install):
+    first, second = install("ann"), install("ann", "other")
+    assert first.name != second.name
+    first.close()
+    assert install("ann").name == first.name
+
+
+def test_files_without_a_stored_name_keep_the_former_default(install, tmp_path):
+    name = tmp_path / "ann/name"
+    name.parent.mkdir()
+    name.write_text("python")
+    install("ann").close()
+    name.unlink()
+    assert install("ann").name == "python"
+
+
+def test_an_unlinked_namesake_costs_the_linked_device_nothing(install, room):
+    ann, phone = install("ann"), install("ben", name="phone")
+    install("ben", "namesake", name="phone")
+    ann.create_conversation(room, [phone.user])
+    say(ann, room, "agenda")
+    assert phone.receive(20).text == "agenda"
+    assert phone.status().state == "live"
+
+
+@pytest.mark.parametrize("name", ["phone", "tablet"])
+@pytest.mark.parametrize("step", ["link", "reset"])
+def test_a_new_installation_says_that_it_needs_a_link(install, room, eventually, name, step):
+    ann, old = install("ann"), install("ben", name="phone")
+    laptop = install("ben", "laptop")
+    old.link(laptop.name, laptop.person().digits)
+    old.close()
+    new = install("ben", "new", name=name)
+    status = new.status()
+    assert status.state == "needs_link"
+    assert "link it" in status.error.text and "reset" in status.error.text
+    if step == "link":
+        laptop.link(name, new.person().digits)
+    else:
+        new.reset_devices()
+    ann.create_conversation(room, [new.user])
+    say(ann, room, "welcome back")
+    assert new.receive(20).text == "welcome back"
+    eventually(lambda: new.status() == columba.Status("live", 0, 0, None), new.status)
+
+
+def test_no_receipt_is_sent_for_a_text_that_was_not_decrypted(cluster, install, room, eventually):
+    ann, lost = install("ann"), install("ben")
+    ann.create_conversation(room, [lost.user])
+    lost.close()
+    new = install("ben", "new")
+    say(ann, room, "unreadable")
+    secret = ann.history(room)[0].id
+    # Receipts leave in order, so one for a later, plain conversation shows that none is pending.
+    backend, later = cluster.client().as_user(ann.user), f"{room} later"
+    backend.create_conversation(later, [new.user])
+
+    eventually(lambda: new.history(room))
+    new.mark_read(room)
+    plain = backend.send("plain", to=later)
+    eventually(lambda: backend.receipts(later, plain) == {new.user: "delivered"})
+    new.mark_read(later)
+    eventually(lambda: backend.receipts(later, plain) == {new.user: "read"})
+    assert backend.receipts(room, secret) == {new.user: "sent"}
