@@ -87,7 +87,8 @@ static void require_encryption(struct columba_client *client, const char *conver
     columba_future_destroy(created);
 }
 
-/* Until everything is sent and received, or the nodes cannot be reached. */
+/* Until all is sent that can be, and all is received. An error ends it too: the nodes cannot be
+ * reached, or this device must be linked first. */
 static void synchronise(struct columba_client *client, struct columba_store *store)
 {
     struct columba_store_status status;
@@ -95,7 +96,7 @@ static void synchronise(struct columba_client *client, struct columba_store *sto
         columba_dispatch(client, -1);
         columba_store_status_get(store, &status);
     } while (status.error.code == COLUMBA_ERROR_OK &&
-             (status.state != COLUMBA_STORE_LIVE || status.queued > 0));
+             (status.state != COLUMBA_STORE_LIVE || status.queued > status.waiting));
     if (status.error.code != COLUMBA_ERROR_OK) {
         fprintf(stderr, "%s\n", status.error.text);
     }
@@ -122,6 +123,8 @@ static void show(struct columba_store *store, const char *conversation)
         print_text(message->problem == COLUMBA_ERROR_OK ? message->body : message->problem_text);
         if (stored->state == COLUMBA_MESSAGE_FAILED) {
             printf(" (failed: %s)", stored->failure_text);
+        } else if (stored->failure == COLUMBA_ERROR_STALE_MEMBERS) {
+            printf(" (waiting: %s)", stored->failure_text);
         } else if (stored->state == COLUMBA_MESSAGE_QUEUED ||
                    stored->state == COLUMBA_MESSAGE_SENDING) {
             printf(" (queued)");

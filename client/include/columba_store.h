@@ -203,6 +203,9 @@ struct columba_store_status {
     uint32_t failed; /* those that were given up: columba_store_retry or _cancel them */
     /* Of the last thing that went wrong, until it goes well again; code OK: nothing. */
     struct columba_error_info error;
+    /* Of `queued`, those that wait for another user's device, such as a recipient's first one. That
+     * may never come: a program that ends when it has sent all waits until queued == waiting. */
+    uint32_t waiting;
 };
 
 COLUMBA_API void columba_store_status_get(struct columba_store *store,

@@ -218,7 +218,8 @@ struct columba_store {
         struct id file;
     } uploader;
     struct sender senders[SENDERS_MAX];
-    struct id senders_turn; /* the next conversation to get one is looked for from here on */
+    struct id senders_turn;  /* the next conversation to get one is looked for from here on */
+    struct waiting *waiting; /* queue/waiting.h */
     struct markers markers;
     struct choices choices;
     struct blocked blocked;

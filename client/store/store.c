@@ -15,6 +15,7 @@
 #include "client/database/beside.h"
 #include "client/store/internal.h"
 #include "client/store/peek.h"
+#include "client/store/queue/waiting.h"
 #include "client/store/schema.h"
 
 /* ---- the file ---- */
@@ -436,7 +437,8 @@ void columba_store_status_get(struct columba_store *store, struct columba_store_
                                   " + (SELECT count(*) FROM change WHERE state IN (1, 2))"),
         .failed = messages_count(store, "SELECT (SELECT count(*) FROM message WHERE state = 6)"
                                         " + (SELECT count(*) FROM change WHERE state = 6)"),
-        .error = store->trouble};
+        .error = store->trouble,
+        .waiting = waiting_count(store)};
     if (database_end(&store->database) == ERR_CORRUPT) {
         out_status->state = COLUMBA_STORE_STOPPED;
         error_fill(&out_status->error, ERR_CORRUPT, "%s", store->database.text);

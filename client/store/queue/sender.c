@@ -3,6 +3,7 @@
 #include "client/store/chat/chat.h"
 #include "client/store/internal.h"
 #include "client/store/queue/queued_file.h"
+#include "client/store/queue/waiting.h"
 #include "client/store/row.h"
 
 /*
@@ -365,6 +366,7 @@ static void sending_answered(struct columba_future *future, void *user)
         return;
     }
     sender->reuploaded = 0;
+    waiting_note(sender, error.code);
     enum columba_message_state state = sender_state_after(&error);
     const bool moves = error.code == COLUMBA_ERROR_TOO_LATE && may_move(sender, &offered);
     /* Lost in a power failure, it is sent again as the same message; but a new id must last. */
@@ -672,4 +674,5 @@ void senders_end(struct columba_store *store)
         arena_clear(&store->senders[i].arena);
     }
     uploader_end(store);
+    waiting_clear(store);
 }
