@@ -1119,6 +1119,35 @@ static void group_told(struct task *task, const struct columba_error_info *error
     job_end(job, error);
 }
 
+static void users_list(struct device *device)
+{
+    if (!file_group(device)) {
+        return;
+    }
+    if (!group_is_ours(device)) {
+        task_fail(device, ERR_NOT_ALLOWED, NOT_IN_TEXT);
+    } else if (group_users(device, &device->members)) {
+        task_finish(device);
+    }
+}
+
+struct columba_future *secure_group_users(struct columba_secure *secure,
+                                          const struct id *conversation)
+{
+    struct columba_future *future = call_begin_own(secure->client, NULL);
+    if (call_is_begun(future)) {
+        struct job *job = job_new(secure, users_list, group_told);
+        if (job == NULL) {
+            job_refuse(job, future);
+        } else {
+            job->task.conversation_id = *conversation;
+            job_wait(future, job);
+            job_begin(job);
+        }
+    }
+    return call_end(future);
+}
+
 static void group_found(struct task *task, const struct columba_error_info *error)
 {
     if (error->code == COLUMBA_ERROR_OK) {

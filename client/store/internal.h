@@ -96,6 +96,14 @@ struct sender {
         enum columba_error_code failure;
         struct slice failure_text;
     } change;
+    struct forgotten {    /* queue/forgotten.h */
+        uint64_t message; /* the numbers of what is being repeated; one is 0 */
+        uint64_t change;
+        bool has_recreated;
+        bool has_replaced;
+        uint64_t replaces; /* the message that still needs a placeholder; 0: none */
+        uint32_t step;     /* that is in flight */
+    } forgotten;
     uint32_t clear_work; /* of chat/clear.c, in flight */
     struct id clear_up_to;
     struct arena arena;

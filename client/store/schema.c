@@ -184,6 +184,13 @@ static const char *const migrations[] = {
            "CREATE INDEX message_unopened ON message (number) WHERE form = 1 AND incoming;"
            /* In format 12, a ciphertext with an opened reaction has the form of a text. */
            "UPDATE owner SET has_forms = 0",
+    /* queue/forgotten.c. The settings come with the title. */
+    [14] = "ALTER TABLE conversation ADD COLUMN recreation INTEGER NOT NULL DEFAULT 0;"
+           "ALTER TABLE conversation ADD COLUMN history INTEGER NOT NULL DEFAULT 0;"
+           "ALTER TABLE conversation ADD COLUMN may_send INTEGER NOT NULL DEFAULT 0;"
+           "ALTER TABLE conversation ADD COLUMN may_add INTEGER NOT NULL DEFAULT 0;"
+           "ALTER TABLE conversation ADD COLUMN retention_s INTEGER NOT NULL DEFAULT 0;"
+           "UPDATE conversation SET is_titled = 0",
 };
 
 const struct file_format schema_format = {

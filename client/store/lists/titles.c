@@ -23,10 +23,19 @@ static bool title_keep(struct titles *titles, const struct message_conversation 
         database_do(&store->database,
                     "UPDATE conversation SET title = ?2, added_by = ?3, role = ?4,"
                     " avatar = ?5, fields = ?6, members_version = ?7, version = version + 1"
-                    " WHERE id = ?1 AND (title, added_by, role, avatar, fields, members_version)"
+                    " WHERE id = ?1 AND NOT recreation AND (title, added_by, role, avatar, fields, "
+                    "members_version)"
                     " != (?2, ?3, ?4, ?5, ?6, ?7)",
                     VALUES(of_id(&titles->conversation), title, added_by, of_number(role), avatar,
                            of_bytes(found->fields), of_number(found->membership_version)));
+    /* A conversation that is being created again has none of its settings yet. */
+    database_do(
+        &store->database,
+        "UPDATE conversation SET (history, may_send, may_add, retention_s) = (?2, ?3, ?4, ?5)"
+        " WHERE id = ?1 AND NOT recreation"
+        " AND (history, may_send, may_add, retention_s) != (?2, ?3, ?4, ?5)",
+        VALUES(of_id(&titles->conversation), of_number(found->history), of_number(found->may_send),
+               of_number(found->may_add), of_number(found->retention_s)));
     changed +=
         story_note_title(store, &titles->conversation, found->membership_version, found->title);
     bool is_kept = database_end(&store->database) == COLUMBA_OK;

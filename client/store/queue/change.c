@@ -171,6 +171,10 @@ void change_answered(struct columba_store *store, const struct change *change,
                      enum columba_message_state state, const struct columba_error_info *failure)
 {
     struct database *database = &store->database;
+    /* Nodes that have lost a message have nothing to hide. */
+    if (change->kind == CHANGE_HIDING && failure->code == COLUMBA_ERROR_UNKNOWN_MESSAGE) {
+        state = COLUMBA_MESSAGE_STORED;
+    }
     bool is_stored = state == COLUMBA_MESSAGE_STORED;
     database_do(database,
                 "UPDATE change SET state = ?2, failure = ?3, failure_text = ?4 WHERE number = ?1",

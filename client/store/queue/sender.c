@@ -2,6 +2,7 @@
 
 #include "client/store/chat/chat.h"
 #include "client/store/internal.h"
+#include "client/store/queue/forgotten.h"
 #include "client/store/queue/queued_file.h"
 #include "client/store/queue/waiting.h"
 #include "client/store/row.h"
@@ -367,6 +368,10 @@ static void sending_answered(struct columba_future *future, void *user)
     }
     sender->reuploaded = 0;
     waiting_note(sender, error.code);
+    if (forgotten_note(sender, &error)) {
+        sender_go(sender);
+        return;
+    }
     enum columba_message_state state = sender_state_after(&error);
     const bool moves = error.code == COLUMBA_ERROR_TOO_LATE && may_move(sender, &offered);
     /* Lost in a power failure, it is sent again as the same message; but a new id must last. */
@@ -472,6 +477,25 @@ static void clear_answered(struct columba_future *future, void *user)
     }
 }
 
+static void forgotten_answered(struct columba_future *future, void *user)
+{
+    struct sender *sender = user;
+    struct columba_future *next = NULL;
+    const bool is_gone = future->client == NULL;
+    const bool is_over = !is_gone &&
+                         sender_state_after(&future->error) != COLUMBA_MESSAGE_SENDING &&
+                         forgotten_finish(sender, future, &next);
+    sender->sending = NULL;
+    columba_future_destroy(future);
+    if (next != NULL) {
+        sender_wait(sender, next, forgotten_answered);
+    } else if (is_over) {
+        sender_go(sender);
+    } else if (!is_gone) {
+        retry_later(&sender->retry);
+    }
+}
+
 static void file_uploaded(struct columba_future *future, void *user)
 {
     struct sender *sender = user;
@@ -565,8 +589,14 @@ static void sender_go(struct sender *sender)
     if (follower_defers(&sender->retry)) {
         return;
     }
+    struct columba_future *recreating = NULL;
+    if (forgotten_request(sender, &recreating)) {
+        sender_wait(sender, recreating, forgotten_answered);
+        return;
+    }
     struct direct direct;
-    if (direct_is_new(store, &sender->conversation, &direct)) {
+    if (store->database.error == COLUMBA_OK &&
+        direct_is_new(store, &sender->conversation, &direct)) {
         sender_wait(sender, direct_make(store, &direct), conversation_made);
         return;
     }

@@ -154,7 +154,12 @@ static void a_file_of_format_12_keeps_its_state_until_the_inbox_corrects_it(void
     device_opens();
     membership_tell(HAPPENED_LEFT, 2);
     device_closes();
-    file_do("ALTER TABLE conversation DROP COLUMN left_version; DROP TABLE checkpoint;"
+    file_do("ALTER TABLE conversation DROP COLUMN recreation;"
+            "ALTER TABLE conversation DROP COLUMN history;"
+            "ALTER TABLE conversation DROP COLUMN may_send;"
+            "ALTER TABLE conversation DROP COLUMN may_add;"
+            "ALTER TABLE conversation DROP COLUMN retention_s;"
+            "ALTER TABLE conversation DROP COLUMN left_version; DROP TABLE checkpoint;"
             "DROP TABLE wrapped; DROP INDEX message_unopened;"
             "ALTER TABLE archive DROP COLUMN has_news; ALTER TABLE archive DROP COLUMN revision;"
             "ALTER TABLE owner DROP COLUMN unrecovered;"
