@@ -175,6 +175,7 @@ struct task {
     struct slice wrap; /* … a change that lacks the secret of its message: wrap.c */
     bool was_taken;    /* … the application has had it, and has confirmed that */
     bool is_copy;      /* … it was accepted under another id: moves.c */
+    bool is_probe;     /* hiding_read: nobody has claimed that there is a signature */
     bool is_proven;    /* deletion_read, hiding_read: a device that may has signed it */
     /* Whether a device that is not in the group may join it by an external commit. */
     enum { JOIN_FORBIDDEN, JOIN_ALLOWED, JOIN_IN_PROGRESS } join;

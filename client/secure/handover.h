@@ -49,6 +49,9 @@ struct columba_future *escrow_update(struct columba_secure *secure, bool renews,
 /* future->message: `up_to` if a device of the user has signed that clearing; otherwise zero. */
 struct columba_future *secure_clearing_check(struct columba_secure *secure,
                                              const char *conversation, const struct id *up_to);
+/* future->message: `message` if a device of the user has signed its hiding; otherwise zero. */
+struct columba_future *secure_hiding_check(struct columba_secure *secure,
+                                           const struct id *conversation, const struct id *message);
 /* The users with a device in the conversation's group, as the `waiting` of a group. Asks no node.
  */
 struct columba_future *secure_group_users(struct columba_secure *secure,

@@ -1021,6 +1021,25 @@ struct columba_future *secure_clearing_check(struct columba_secure *secure,
     return call_end(future);
 }
 
+struct columba_future *secure_hiding_check(struct columba_secure *secure,
+                                           const struct id *conversation, const struct id *message)
+{
+    struct columba_future *future = call_begin_own(secure->client, NULL);
+    if (call_is_begun(future)) {
+        struct job *job = job_new(secure, hiding_read, clearing_checked);
+        if (job == NULL) {
+            job_refuse(job, future);
+        } else {
+            job->task.conversation_id = *conversation;
+            job->task.message = id_out(message);
+            job->task.is_probe = true;
+            job_wait(future, job);
+            job_begin(job);
+        }
+    }
+    return call_end(future);
+}
+
 static struct columba_future *members_call(struct columba_secure *secure, task_step step,
                                            const struct columba_members_change *given,
                                            const struct columba_call *call)

@@ -5,6 +5,7 @@
 #include "client/runtime/session_catch_up.h"
 #include "client/store/archive/opened.h"
 #include "client/store/chat/chat.h"
+#include "client/store/chat/reconcile.h"
 #include "client/store/follower.h"
 
 /*
@@ -92,6 +93,7 @@ static void gap_keep(struct columba_store *store)
     history_doubt(store, NULL);
     titles_forget(store);
     lists_doubt(store);
+    reconcile_note_gap(store);
     if (store->follower.is_complete) {
         inbox_read_one(store, "");
     }
@@ -375,6 +377,7 @@ static void page_came(struct columba_future *future, void *user)
     follower->is_complete = page->is_complete;
     columba_future_destroy(future);
     undecided_wake(store);
+    reconcile_wake(store);
     if (begins_anew) {
         follower_fail(store, &(struct columba_error_info){.code = COLUMBA_ERROR_OK});
     } else {

@@ -144,6 +144,13 @@ struct undecided {
     struct race race;
 };
 
+struct reconcile { /* chat/reconcile.h */
+    struct retry retry;
+    struct columba_future *asking;
+    struct comparison *comparison; /* NULL: none is under way */
+    bool is_done;                  /* the file need not be asked */
+};
+
 struct titles {
     struct retry retry;
     struct columba_future *reading;
@@ -232,6 +239,7 @@ struct columba_store {
     struct choices choices;
     struct blocked blocked;
     struct undecided undecided;
+    struct reconcile reconcile;
     struct titles titles;
     struct inbox inbox;
     struct typing typing;

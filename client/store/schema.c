@@ -190,6 +190,9 @@ static const char *const migrations[] = {
            "ALTER TABLE conversation ADD COLUMN may_send INTEGER NOT NULL DEFAULT 0;"
            "ALTER TABLE conversation ADD COLUMN may_add INTEGER NOT NULL DEFAULT 0;"
            "ALTER TABLE conversation ADD COLUMN retention_s INTEGER NOT NULL DEFAULT 0;"
+           /* chat/reconcile.h */
+           "ALTER TABLE conversation ADD COLUMN unchecked BLOB;"
+           "CREATE INDEX conversation_unchecked ON conversation (number) WHERE unchecked NOTNULL;"
            "UPDATE conversation SET is_titled = 0",
 };
 

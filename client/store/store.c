@@ -12,6 +12,7 @@
 #include "client/runtime/path.h"
 #include "client/secure/device_lists/standing.h"
 #include "client/store/chat/chat.h"
+#include "client/store/chat/reconcile.h"
 #include "client/database/beside.h"
 #include "client/store/internal.h"
 #include "client/store/peek.h"
@@ -183,6 +184,7 @@ static void work_begin(struct columba_store *store)
         choices_begin(store);
         blocked_begin(store);
         undecided_begin(store);
+        reconcile_begin(store);
     }
 }
 
@@ -197,6 +199,7 @@ static void work_end(struct columba_store *store)
         choices_end(store);
         blocked_end(store);
         undecided_end(store);
+        reconcile_end(store);
         titles_end(store);
         scrub_end(&store->scrub);
         trim_end(store);
@@ -219,6 +222,7 @@ static void work_forget(struct columba_store *store)
     store->choices = (struct choices){0};
     store->blocked = (struct blocked){0};
     store->undecided = (struct undecided){0};
+    store->reconcile = (struct reconcile){0};
     store->titles = (struct titles){0};
     store->inbox = (struct inbox){0};
 }

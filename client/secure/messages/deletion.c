@@ -198,7 +198,7 @@ static void deletion_unproven(struct device *device)
         return;
     }
     /* An application without keys clears without a signature, which is no forgery. */
-    if (!is_clearing(device) && file_has_read(device, task)) {
+    if (!is_clearing(device) && !task->is_probe && file_has_read(device, task)) {
         refusal_count_message(device, REFUSED_FORGERY);
         task->problem = ERR_WRONG_KEY;
         task->problem_text = is_hiding(device)

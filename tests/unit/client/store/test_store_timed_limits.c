@@ -541,7 +541,7 @@ static void each_kind_of_news_has_that_read_anew_which_it_may_have_changed(void 
     node->inbox[0].has_unread = false;
     node->has_gap = true;
     pass(MINUTE);
-    assert_int_equal(asked(MESSAGE_HISTORY_READ), 2);
+    assert_int_equal(asked(MESSAGE_HISTORY_READ), 3); /* one compares the stored messages */
     assert_int_equal(rows_in("SELECT 1 FROM conversation"), 1);
 }
 

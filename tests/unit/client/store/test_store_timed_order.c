@@ -159,6 +159,7 @@ static void a_file_of_format_12_keeps_its_state_until_the_inbox_corrects_it(void
             "ALTER TABLE conversation DROP COLUMN may_send;"
             "ALTER TABLE conversation DROP COLUMN may_add;"
             "ALTER TABLE conversation DROP COLUMN retention_s;"
+            "DROP INDEX conversation_unchecked; ALTER TABLE conversation DROP COLUMN unchecked;"
             "ALTER TABLE conversation DROP COLUMN left_version; DROP TABLE checkpoint;"
             "DROP TABLE wrapped; DROP INDEX message_unopened;"
             "ALTER TABLE archive DROP COLUMN has_news; ALTER TABLE archive DROP COLUMN revision;"
