@@ -416,6 +416,10 @@ COLUMBA_API const struct columba_secure_notice *columba_secure_next_notice(
  * they have to compare digits before they believe it. */
 COLUMBA_API struct columba_future *columba_secure_reset(struct columba_secure *secure,
                                                         const struct columba_call *call);
+/* As columba_secure_reset, but no device remains, so nobody encrypts for the user until a new one
+ * resets. For a lost only device: this one needs the user's identity, and need not be linked. */
+COLUMBA_API struct columba_future *columba_secure_unlink_all(struct columba_secure *secure,
+                                                             const struct columba_call *call);
 
 #ifdef __cplusplus
 }

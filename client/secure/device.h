@@ -522,6 +522,7 @@ void people_link(struct device *device);
 void people_unlink(struct device *device);
 /* … none: all others are lost … */
 void people_reset(struct device *device);
+void people_unlink_all(struct device *device);
 /* … or of a user: to tell of, or whose `digits` were compared, or count no more (NULL). */
 void people_tell(struct device *device);
 void people_verify(struct device *device);

@@ -94,3 +94,23 @@ def test_no_receipt_is_sent_for_a_text_that_was_not_decrypted(cluster, install, 
     new.mark_read(later)
     eventually(lambda: backend.receipts(later, plain) == {new.user: "read"})
     assert backend.receipts(room, secret) == {new.user: "sent"}
+
+
+def test_an_operator_removes_a_lost_only_device(cluster, install, room, tmp_path, eventually):
+    ann, lost = install("ann"), install("ben")
+    ann.create_conversation(room, [lost.user])
+    say(ann, room, "before")
+    lost.close()
+    identity = tmp_path / "identity"
+    with columba.Client(lost.user, identity=cluster.token(lost.user)) as client:
+        identity.write_text(client.redeem_token())
+    identity.chmod(0o600)
+    cluster.run("columba", "--identity", str(identity), "secure", "unlink-all", lost.user,
+                "--device", "helpdesk", "--keys", str(tmp_path / "helpdesk"))
+    ann.send("after", to=room)
+    eventually(lambda: "no encrypting device" in str(ann.history(room)[0].failure),
+               lambda: ann.history(room))
+    assert ann.person(lost.user).devices == []
+    new = install("ben", "new")
+    new.reset_devices()
+    assert new.receive(60).text == "after"

@@ -307,7 +307,7 @@ const struct tool_command command_table[] = {
                  "verify USER OTHER [DIGITS]\n"
                  "link USER DEVICE DIGITS\n"
                  "unlink USER DEVICE\n"
-                 "reset|refused USER",
+                 "reset|unlink-all|refused USER",
         .text =
             "Acts as one of USER's devices in end-to-end encrypted conversations, which only the "
             "members' devices can read. Read them with 'columba listen --secure'.\n"
@@ -317,7 +317,8 @@ const struct tool_command command_table[] = {
             "from USER's devices. 'add', 'remove' and 'ban' change the members.\n"
             "Devices: 'devices' prints the signed device list of USER or OTHER. 'link' approves a "
             "new device, given the digits that it shows. 'unlink' removes a device and ends its "
-            "session permanently. 'reset' starts over on this device when all others are lost.\n"
+            "session permanently. 'reset' starts over on this device when all others are lost. "
+            "'unlink-all' leaves USER without a device, and needs no linked one.\n"
             "Checks: 'verify' prints the safety number that USER and OTHER compare; with DIGITS it "
             "records that they match. 'compare' prints digits that are the same for all members "
             "unless the nodes have split the group. 'refused' counts the forged or invalid data "

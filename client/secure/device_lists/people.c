@@ -167,8 +167,9 @@ static const char *beginning_flaw(struct device *device, struct slice begun)
                                &device->judge);
 }
 
-static void act_offer(struct device *device, const struct roster *roster, enum roster_act_kind kind,
-                      struct slice name, struct slice key, task_step done)
+/* The roster with one more act. Empty: the task has failed. */
+static struct slice act_append(struct device *device, const struct roster *roster,
+                               enum roster_act_kind kind, struct slice name, struct slice key)
 {
     uint8_t *grown = task_allocate(device, roster->bytes.size + ROSTER_ACT_MAX_BYTES);
     const struct roster_step step = {.kind = kind,
@@ -178,7 +179,7 @@ static void act_offer(struct device *device, const struct roster *roster, enum r
                                      .seed = mls_identity_seed(device->identity),
                                      .identity = device->speaks_as};
     if (grown == NULL) {
-        return;
+        return slice_of(NULL, 0);
     }
     size_t size = roster_grow(roster, &step, grown);
     const char *problem =
@@ -191,8 +192,16 @@ static void act_offer(struct device *device, const struct roster *roster, enum r
                   "other users would not trust this device as the user's first: %s. Have a new "
                   "identity issued for it, and try again",
                   problem);
-    } else if (!device->is_over) {
-        offer(device, slice_of(grown, size), done);
+    }
+    return slice_of(grown, device->is_over ? 0 : size);
+}
+
+static void act_offer(struct device *device, const struct roster *roster, enum roster_act_kind kind,
+                      struct slice name, struct slice key, task_step done)
+{
+    const struct slice grown = act_append(device, roster, kind, name, key);
+    if (grown.size > 0) {
+        offer(device, grown, done);
     }
 }
 
@@ -408,6 +417,36 @@ static void reset_told(struct device *device, const struct answer *answer)
 void people_reset(struct device *device)
 {
     own_ask(device, reset_told);
+}
+
+/* A beginning needs no linked device, only the user's identity. This device makes one and removes
+ * itself in the same change, so no sender ever sees it listed. */
+static void emptying_told(struct device *device, const struct answer *answer)
+{
+    const struct roster_judge accepted = {.known_bytes = SIZE_MAX};
+    const struct slice name = slice_of_text(device->name);
+    struct known known;
+    struct roster begun;
+    device->revision = answer->value->revision;
+    if (!shown_take(device, device->user, answer) ||
+        !known_read(device, slice_of_text(device->user), &known)) {
+        return;
+    }
+    ground_clear(device, &known.roster);
+    const struct slice grown =
+        act_append(device, &known.roster, ROSTER_BEGIN, name, own_key(device));
+    if (grown.size == 0) {
+        return;
+    }
+    const char *problem = roster_read(slice_of_text(device->user), grown, &accepted, &begun);
+    COLUMBA_ASSERT(problem == NULL && begun.device_count == 1);
+    device->is_listed = false;
+    act_offer(device, &begun, ROSTER_REMOVE, name, own_key(device), task_finish);
+}
+
+void people_unlink_all(struct device *device)
+{
+    own_ask(device, emptying_told);
 }
 
 /* ---- who may take part ---- */

@@ -219,3 +219,10 @@ struct columba_future *columba_secure_reset(struct columba_secure *secure,
     const char *own = secure == NULL ? NULL : secure->device->name;
     return person_call(secure, people_reset, roster_shrunk, "device", own, NULL, call);
 }
+
+struct columba_future *columba_secure_unlink_all(struct columba_secure *secure,
+                                                 const struct columba_call *call)
+{
+    const char *own = secure == NULL ? NULL : secure->device->name;
+    return person_call(secure, people_unlink_all, roster_shrunk, "device", own, NULL, call);
+}

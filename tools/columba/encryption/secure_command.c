@@ -283,6 +283,7 @@ static const struct action {
     {"refused", 2, 2, secure_refused_run, NULL},
     {"link", 4, SIZE_MAX, secure_link_run, NULL},
     {"unlink", 3, 3, secure_unlink_run, NULL},
+    {"unlink-all", 2, 2, secure_unlink_all_run, NULL},
     {"reset", 2, 2, secure_reset_run, NULL},
 };
 
@@ -350,7 +351,7 @@ static enum tool_exit action_run(struct tool *tool, struct secure_options *optio
     bool is_done = secure != NULL;
     if (secure && (action->run == secure_link_run || action->run == secure_unlink_run)) {
         is_done = command_is_linked(tool, secure, options->device, ADVISE_ANOTHER_DEVICE);
-    } else if (secure && action->run != secure_reset_run) {
+    } else if (secure && action->run != secure_reset_run && action->run != secure_unlink_all_run) {
         command_is_linked(tool, secure, options->device, ADVISE_LINKING);
     }
     struct columba_store *store = NULL;

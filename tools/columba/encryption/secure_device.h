@@ -33,6 +33,7 @@ bool secure_compare_run(struct tool *tool, struct columba_secure *secure);
 bool secure_refused_run(struct tool *tool, struct columba_secure *secure);
 bool secure_link_run(struct tool *tool, struct columba_secure *secure);
 bool secure_unlink_run(struct tool *tool, struct columba_secure *secure);
+bool secure_unlink_all_run(struct tool *tool, struct columba_secure *secure);
 bool secure_reset_run(struct tool *tool, struct columba_secure *secure);
 
 /* Where encrypted files are, as the options say; all NULL: on the nodes. */

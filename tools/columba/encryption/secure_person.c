@@ -5,7 +5,8 @@
  * secure compare USER CONVERSATION: {"conversation", "epoch", "devices", "digits"}
  * secure refused USER: {"rosters", "packages", "commits", "replays", "splits", "forgeries",
  *     "welcomes", "withheld", "last_ms": null if there was none}
- * secure link USER DEVICE DIGITS …, secure unlink USER DEVICE, secure reset USER: as devices USER
+ * secure link USER DEVICE DIGITS …, secure unlink USER DEVICE, secure reset|unlink-all USER: as
+ * devices USER
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -145,6 +146,22 @@ bool secure_unlink_run(struct tool *tool, struct columba_secure *secure)
     return changed_wait(tool, secure, columba_secure_unlink(secure, device, NULL), "unlinking",
                         device) &&
            session_end(tool, tool->arguments[1], device);
+}
+
+/* The sessions end last, because that can bar the identity in use. */
+bool secure_unlink_all_run(struct tool *tool, struct columba_secure *secure)
+{
+    const char *user = tool->arguments[1];
+    struct columba_future *before;
+    const struct columba_secure_user *person = person_ask(tool, secure, user, &before);
+    bool is_done =
+        person != NULL && changed_wait(tool, secure, columba_secure_unlink_all(secure, NULL),
+                                       "unlinking the devices of", user);
+    for (size_t i = 0; is_done && i < person->device_count; i++) {
+        is_done = session_end(tool, user, person->devices[i].name);
+    }
+    columba_future_destroy(before);
+    return is_done;
 }
 
 bool secure_reset_run(struct tool *tool, struct columba_secure *secure)

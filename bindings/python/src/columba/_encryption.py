@@ -48,6 +48,11 @@ class Encryption(Account):
         await self._finish(lib.columba_secure_reset(self._keys(), self._call))
 
     @operation
+    async def unlink_all(self) -> None:
+        """Leaves the user without a device, so that nobody encrypts for a lost one any more."""
+        await self._finish(lib.columba_secure_unlink_all(self._keys(), self._call))
+
+    @operation
     async def notices(self) -> list[Notice]:
         """Security notices since the last call. Show them to the user."""
         found = []
