@@ -31,6 +31,7 @@ struct create_state {
     size_t people; /* that are named, who makes it among them: each once */
     size_t member_next;
     bool may_join;
+    bool is_encrypted_by_default;
 };
 
 static int user_compare(const void *a, const void *b)
@@ -155,6 +156,16 @@ static void create_done(struct part *part, const struct message *answer)
         }
         return;
     }
+    /* A conversation that exists keeps its setting, since the caller has named none. */
+    const bool may_exist = state->may_join || pair_is_named(state->name);
+    if (part->request.error.code == ERR_NOT_ALLOWED && state->is_encrypted_by_default &&
+        may_exist) {
+        state->is_encrypted_by_default = false;
+        state->encryption = ENCRYPTION_UNSET;
+        state->member_next = 0;
+        create_next(future);
+        return;
+    }
     if (!call_part_ok(part)) {
         return;
     }
@@ -245,6 +256,11 @@ static void create_submit(struct columba_future *future,
     }
     state->may_join = create->may_join;
     state->encryption = (uint32_t)create->encryption;
+    if (state->encryption == ENCRYPTION_UNSET) {
+        state->encryption =
+            call_encryption_default(future, state->by, &state->id, state->member_count);
+        state->is_encrypted_by_default = state->encryption != ENCRYPTION_UNSET;
+    }
     state->kind = (uint32_t)create->kind;
     state->created_at_ms = create->created_at_ms;
     future->state = state;

@@ -134,6 +134,20 @@ bool call_encryption_check(struct columba_future *future, enum columba_encryptio
     return true;
 }
 
+enum encryption call_encryption_default(struct columba_future *future, struct slice creator,
+                                        const struct id *conversation, size_t members)
+{
+    list_for_each(link, &future->client->guards)
+    {
+        const struct text_guard *guard = container_of(link, struct text_guard, link);
+        if (slice_equal(creator, slice_of_text(guard->user)) && members < guard->members_max &&
+            (guard->policy == NULL || guard->policy->encrypts(guard->policy, conversation))) {
+            return ENCRYPTION_END_TO_END;
+        }
+    }
+    return ENCRYPTION_UNSET;
+}
+
 void call_encryption_note(struct columba_future *future, struct slice user,
                           const struct id *conversation, uint32_t setting)
 {

@@ -23,6 +23,10 @@ bool call_conversation_fill(struct columba_future *future, const struct message_
 
 /* False: it is no setting, and the future is refused. */
 bool call_encryption_check(struct columba_future *future, enum columba_encryption setting);
+/* For a new conversation that names no setting: encrypted if its creator has keys on the client.
+ * One that is too large to encrypt gets none, because nobody could ever write there. */
+enum encryption call_encryption_default(struct columba_future *future, struct slice creator,
+                                        const struct id *conversation, size_t members);
 /* The nodes have accepted the user's setting: that user's stores on this client remember it. */
 void call_encryption_note(struct columba_future *future, struct slice user,
                           const struct id *conversation, uint32_t setting);

@@ -647,7 +647,9 @@ struct columba_conversation_new {
     const char *title;
     const char *avatar;
     const struct columba_attribute *fields;
-    enum columba_encryption encryption; /* NOT_ALLOWED when joining one with another setting */
+    /* NOT_ALLOWED when joining one with another setting. UNSET: a new conversation is ENCRYPTED if
+     * the client has the device keys of `by`. */
+    enum columba_encryption encryption;
     /* If the name exists, add the missing members to that conversation, whoever owns it. */
     bool may_join;
     bool generates_name; /* `name` is NULL; see columba_future_conversation_name */

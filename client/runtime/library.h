@@ -385,6 +385,8 @@ bool call_conversation(struct columba_future *future, const char *name, struct i
 struct text_policy {
     const char *user;
     enum encryption (*demands)(struct text_policy *policy, const struct id *conversation);
+    /* False where the application has agreed to plain messages. */
+    bool (*encrypts)(struct text_policy *policy, const struct id *conversation);
     void (*learn)(struct text_policy *policy, const struct id *conversation,
                   enum encryption setting);
     /* The proof of a stored message, in the arena; empty: there is none. */
@@ -395,6 +397,8 @@ struct text_policy {
 /* A device's keys on a client: they know where its user's texts have to be encrypted. */
 struct text_guard {
     struct list link;
+    const char *user;
+    size_t members_max;         /* of a conversation that it can encrypt */
     struct text_policy *policy; /* NULL: no store is open */
     bool (*encrypts)(struct text_guard *guard, struct slice user, const struct id *conversation);
     /* columba_secure_clear, for a conversation that it encrypts. */

@@ -26,6 +26,7 @@ enum ask_type {
     ASK_INBOX,           /* `inbox` */
     ASK_BAN,             /* `change` */
     ASK_CLEAR_CHAT,      /* `deletion`, of all up to its message */
+    ASK_ENCRYPT,         /* `change`, without members: sets the conversation to encrypted */
 };
 
 /* As columba.h describes them; what they point to lives until the answer. */
@@ -62,6 +63,7 @@ struct answer {
     const struct columba_row_page *rows;
     const struct columba_member_page *members;
     const struct columba_conversation *conversation;
+    bool lacks_setting; /* `conversation` accepts both plain text and ciphertext */
     const struct columba_inbox_page *inbox;
 };
 

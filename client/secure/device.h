@@ -239,6 +239,7 @@ struct member_group {
     uint64_t checked_epoch;       /* the nodes had the commit that began it, … */
     uint64_t checked_connections; /* … when device->connections was this */
     uint64_t trusted_until;       /* message.c: members accept our identity before this epoch */
+    uint64_t denied_version;      /* message.c: at this version, we may not change the settings */
     bool has_skipped;             /* a sending key, since it was read from the file: rollback.c */
 };
 
@@ -335,6 +336,7 @@ struct device {
     struct slice sealed;
     uint64_t read_epoch;  /* file_read_epoch, before the group was followed for the message */
     uint32_t retention_s; /* of the conversation, which is asked for before each text */
+    uint64_t unset_version; /* its membership version, if it has no encryption setting; else 0 */
     bool has_news;        /* the group may have to change before a text is sealed */
 
     audience_step audience_known; /* audience.c */

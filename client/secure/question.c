@@ -62,6 +62,13 @@ static struct columba_future *ask_call(struct columba_client *client, const stru
     case ASK_CLEAR_CHAT:
         return call_clear_signed(client, ask->of.deletion.from, ask->of.deletion.conversation,
                                  &ask->of.deletion.message, call);
+    case ASK_ENCRYPT:
+        return columba_conversation_set(
+            client,
+            &(struct columba_conversation_change){.conversation = ask->of.change.conversation,
+                                                  .by = ask->of.change.by,
+                                                  .encryption = COLUMBA_ENCRYPTION_ENCRYPTED},
+            call);
     case ASK_NOTHING:
         break;
     }
@@ -123,6 +130,8 @@ static void secure_answered(struct columba_future *future, void *user)
                                        .rows = columba_future_rows(future),
                                        .members = columba_future_members(future),
                                        .conversation = columba_future_conversation(future),
+                                       .lacks_setting = columba_future_encryption(future, 0) ==
+                                                        COLUMBA_ENCRYPTION_UNSET,
                                        .inbox = columba_future_inbox(future)});
         secure_go(secure);
     }

@@ -711,6 +711,8 @@ static struct columba_secure *secure_open(struct columba_client *client,
     secure->opener.taken = page_taken;
     secure->opener.closed = page_confirmed;
     session_open_by(secure->session, &secure->opener);
+    secure->guard.user = secure->device->user;
+    secure->guard.members_max = GROUP_DEVICES_MAX;
     secure->guard.encrypts = guard_encrypts;
     secure->guard.clear = guard_clear;
     client->dependents++;

@@ -50,7 +50,7 @@ def test_an_encrypted_group(cluster, eventually, tmp_path):
 
 def test_a_late_encrypted_message_is_unread(cluster, eventually):
     backend, slow = cluster.client(), cluster.device("slow")
-    slow.create_conversation("belated", ["swift"])
+    cluster.client("slow").create_conversation("belated", ["swift"])
     slow.send("fetch me", to="belated")  # it waits, with an id, until swift has a device
     eventually(lambda: slow.history("belated")[0].id)
     time.sleep(2.1)  # the age at which an id is late
@@ -178,8 +178,7 @@ def test_flush_reports_rejected_messages(cluster):
 
 def test_plain_messages_on_request_and_history_around_one(cluster):
     device = cluster.device("paula")
-    device.create_conversation("counter", ["clerk"])
-    device.allow_plain("counter")
+    device.create_conversation("counter", ["clerk"], encryption="plain")
     numbers = [device.send(str(i), to="counter") for i in range(7)]
     device.flush()
     found = device.history("counter", limit=3, around=numbers[2])

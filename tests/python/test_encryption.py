@@ -118,7 +118,8 @@ def test_plain_needs_the_applications_consent(cluster, device, room):
 
 def test_the_nodes_cannot_undo_encryption(cluster, device, room, eventually):
     ann, bot = device("ann", trust_plain=True), device("bot", trust_plain=True)
-    ann.create_conversation(room, [bot.user])
+    # Neither device may change the settings, so the conversation keeps none.
+    cluster.client().as_user("staff").create_conversation(room, [ann.user, bot.user])
     say(ann, room, "one")
     assert bot.receive(60).encrypted
     cluster.client().update_conversation(room, encryption="plain", title="now plain")
@@ -133,7 +134,7 @@ def test_the_nodes_cannot_undo_encryption(cluster, device, room, eventually):
 
 def test_a_rejected_send_changes_nothing(cluster, device, room, eventually):
     ann, ben = device("ann"), device("ben")
-    ann.create_conversation(room, [ben.user])
+    cluster.client().as_user(ann.user).create_conversation(room, [ben.user])
     ann.update_conversation(room, may_send="admins")
     with pytest.raises(columba.Error, match="NOT_ALLOWED"):
         say(ben, room, "rejected")
@@ -144,6 +145,7 @@ def test_a_rejected_send_changes_nothing(cluster, device, room, eventually):
     assert [each.text for each in cluster.client().history(room)] == ["plain"]
     say(ann, room, "encrypted")
     eventually(lambda: "encrypted" in texts(ben, room))
+    eventually(lambda: "encrypted ann" in story(ben, room))
     say(ben, room, "leak")
     assert "leak" not in cluster.run("columba", "history", room)
 
@@ -165,11 +167,11 @@ def test_a_group_shows_its_story(device, room, eventually):
     ann.remove_members(room, [ben.user])
     ann.update_conversation(room, title="Old", may_add="admins")
     ann.update_conversation(room, title="New", encryption="encrypted")
-    later = ["joined ann cy", "d", "left ann ben", "renamed ann", "encrypted ann"]
+    later = ["joined ann cy", "d", "left ann ben", "renamed ann"]
     eventually(lambda: story(cy, room) == ["earlier", *later], lambda: story(cy, room))
     eventually(lambda: story(ann, room) == ["created ann ann ben", "a", "", "c", *later])
-    eventually(lambda: cy.history(room, with_story=True)[1].story.title == "New")
-    left = cy.history(room, with_story=True)[2]
+    eventually(lambda: cy.history(room, with_story=True)[0].story.title == "New")
+    left = cy.history(room, with_story=True)[1]
     for around in left.id, left.number:
         assert story(cy, room, limit=3, around=around) == later[1:4]
     assert not any(each.story for each in cy.history(room))

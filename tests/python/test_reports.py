@@ -72,7 +72,10 @@ def test_a_report_verifies_and_an_altered_one_does_not(room):
 
 
 def test_the_type_of_encrypted_messages_does_not_hide_a_readable_text(room):
-    sent = room.backend.as_user(room.eve.user).send("threat", to=room.name, type=7)
+    eve = room.backend.as_user(room.eve.user)
+    room.name += "-unset"
+    eve.create_conversation(room.name, [room.ann.user])
+    sent = eve.send("threat", to=room.name, type=7)
     room.backend.as_user(room.ann.user).report(room.name, sent)
     assert room.verdict() == [("threat", True)]
 

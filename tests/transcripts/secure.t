@@ -79,6 +79,7 @@ What the nodes do in a member's name is refused, and counted.
 
 Members come and go, and all see the same group.
 
+  $ quietly columba members role garden owner ann
   $ quietly columba sync cid --secure; quietly columba sync dora --secure
   $ columba secure add ann garden cid dora --format json
   {"conversation":"garden","done":"add","members":["cid","dora"]}

@@ -2,7 +2,8 @@
 is too long for a message goes in pieces.
 
   $ . "$TRANSCRIPTS/world.sh"; up
-  $ quietly columba conversation create garden --by ann --member bob
+  $ quietly columba conversation create garden --by cid --member ann --member bob
+  $ quietly columba sync cid --secure
   $ eventually says garden columba inbox bob; quietly columba sync bob --secure
   $ printf 'a\n\ntwo\n%060005d\nthe end' 0 | quietly columba secure talk ann garden
   $ has_all() { command columba sync bob --secure --format json >>came; grep -q 'the end' came; }

@@ -354,6 +354,7 @@ static void version_told(struct device *device, const struct answer *answer)
     device->group->has_grown = false;
     device->members_version = answer->conversation->membership_version;
     device->retention_s = answer->conversation->retention_s;
+    device->unset_version = answer->lacks_setting ? device->members_version : 0;
     device->is_members_due = members_are_due(device, device->members_version);
     if (device->is_members_due || !rosters_are_fresh(device)) {
         rosters_look(device);

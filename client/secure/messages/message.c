@@ -12,10 +12,31 @@
 
 /* ---- sending ---- */
 
+/* The message is stored in any case. After a passing error, the next one tries again. */
+static void setting_changed(struct device *device, const struct answer *answer)
+{
+    if (answer->error->code == COLUMBA_ERROR_NOT_ALLOWED) {
+        device->group->denied_version = device->unset_version;
+    }
+    task_finish(device);
+}
+
+/* Devices show a conversation with a ciphertext as encrypted, so the nodes must reject plain text
+ * there. A rejected message must change nothing, which is why the setting comes second. */
 static void message_acknowledged(struct device *device)
 {
+    const struct task *task = device_task(device);
     withheld_note_sent(device, false);
-    task_finish(device);
+    if (task->kind != TEXT_MESSAGE || device->unset_version == 0 ||
+        device->unset_version == device->group->denied_version) {
+        task_finish(device);
+        return;
+    }
+    device_ask(device,
+               &(struct ask){.type = ASK_ENCRYPT,
+                             .may_fail = true,
+                             .of.change = {.conversation = task->conversation, .by = device->user}},
+               setting_changed);
 }
 
 static void message_sent(struct device *device, const struct answer *answer)
@@ -298,6 +319,8 @@ static void news_told(struct device *device, size_t index, const struct answer *
     } else {
         device->has_news |= !members_are_settled(device, answer->conversation->membership_version);
         device->retention_s = answer->conversation->retention_s;
+        device->unset_version =
+            answer->lacks_setting ? answer->conversation->membership_version : 0;
     }
 }
 

@@ -256,6 +256,14 @@ static enum encryption guard_requires(struct text_policy *hooks, const struct id
     return (enum encryption)policy.setting;
 }
 
+static bool guard_encrypts(struct text_policy *hooks, const struct id *conversation)
+{
+    struct columba_store *store = container_of(hooks, struct columba_store, text_policy);
+    database_begin(&store->database, DATABASE_READ);
+    const bool is_encrypted = conversation_encrypts(store, conversation);
+    return database_end(&store->database) != COLUMBA_OK || is_encrypted;
+}
+
 static enum columba_error guard_proof_find(struct text_policy *hooks, const struct id *conversation,
                                            const struct id *message, struct arena *arena,
                                            struct slice *out_proof)
@@ -291,6 +299,7 @@ void encryption_begin(struct columba_store *store)
 {
     store->text_policy = (struct text_policy){.user = store->user,
                                               .demands = guard_requires,
+                                              .encrypts = guard_encrypts,
                                               .learn = guard_learn,
                                               .proof_find = guard_proof_find};
     secure_set_policy(store->secure, &store->text_policy);

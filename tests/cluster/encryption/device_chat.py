@@ -133,18 +133,7 @@ until(lambda: left in bob.events)
 ann("unban", members=["eve"], **CLUB)
 bob("addMembers", members=["eve"], **CLUB)
 
-print("- the nodes alone cannot clear what was decrypted")
-unsigned = subprocess.run(["columba", "conversation", "clear", "club", "--by", "ann"],
-                          capture_output=True, text=True, check=False)
-assert "NOT_ALLOWED" in unsigned.stderr, unsigned.stderr
-for _ in range(50):  # the library looks no further back for encrypted messages
-    columba("send", "--from", "bob", "--to", "club", "plain")
-until(lambda: "plain" in laptop.texts())
-columba("conversation", "clear", "club", "--by", "ann")
-until(lambda: "plain" in laptop.texts(), False)
-assert laptop.thread() == (1, ["b"])
-
-print("- a device can, across a restart, and its queued edit still goes out")
+print("- a device clears a chat, across a restart, and its queued edit still goes out")
 laptop.close()
 last = ann("send", to="club", text="last")["number"]
 until(lambda: tablet.texts()[0], "last")
@@ -171,6 +160,19 @@ until(lambda: file.execute("SELECT length(cleared_trusted) FROM conversation").f
 ann("syncArchive")
 desk("joinArchive", recoveryKey=key)
 assert desk("status")["archive"]["loaded"] == 1
+
+print("- the nodes alone cannot clear what was decrypted")
+columba("conversation", "create", "mixed", "--by", "ann", "--member", "bob")
+bob("send", to="mixed", text="decrypted")  # he may not close it to plain text
+until(lambda: laptop.texts(conversation="mixed"), ["decrypted"])
+unsigned = subprocess.run(["columba", "conversation", "clear", "mixed", "--by", "ann"],
+                          capture_output=True, text=True, check=False)
+assert "NOT_ALLOWED" in unsigned.stderr, unsigned.stderr
+for _ in range(50):  # the library looks no further back for encrypted messages
+    columba("send", "--from", "bob", "--to", "mixed", "plain")
+until(lambda: "plain" in laptop.texts(conversation="mixed"))
+columba("conversation", "clear", "mixed", "--by", "ann")
+until(lambda: laptop.texts(conversation="mixed"), ["decrypted"])
 
 print("- a plain thread is fetched without the history around it")
 columba("conversation", "create", "open", "--member", "ann", "--member", "bob")

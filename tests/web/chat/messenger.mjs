@@ -318,9 +318,9 @@ await runSteps(browser, {
   },
 
   async "a newcomer can write in a channel that was set to plain after somebody's ciphertext"() {
-    await ben.createConversation({ conversation: "market", members: ["cat"], title: "Market" });
+    await call("cat", "CreateConversation", { conversation: "market", members: ["ben"], title: "Market" });
     await deliver(ben, { to: "market", text: "encrypted by default" });
-    await call("ben", "UpdateConversation", { conversation: "market", encryption: "ENCRYPTION_PLAIN" });
+    await call("cat", "UpdateConversation", { conversation: "market", encryption: "ENCRYPTION_PLAIN" });
     await call("ben", "AddMembers", { conversation: "market", members: ["ann"] });
     await tab.click(".entry", "Market");
     await tab.mentions(".story", "Earlier messages");

@@ -79,8 +79,8 @@ export const scenarios = {
   },
 
   async "a watch is a window that scrolls both ways, and reuses its rows"(world, to) {
-    const [ada, ben] = await world.pair();
-    await ada.allowPlain({ conversation: to, allowed: true });
+    const [ada, ben] = await Promise.all([world.online("ada"), world.online("ben")]);
+    await ada.createConversation({ conversation: to, members: [ben.user], encryption: "plain" });
     for (let i = 0; i < 70; i++) await ada.send({ to, text: `n${i}` });
     await ada.flush();
     const [hit] = (await ada.list({ kind: "search", text: "n3", limit: 20 })).items.slice(-1);
@@ -117,8 +117,8 @@ export const scenarios = {
     const [ada, ben] = await world.pair({ onNotice: ({ user, text }) => notices.push([user, text.includes("no encrypting device")]) });
     const staff = world.name("staff").user;
     const open = { conversation: `${to}-open`, members: [ben.user] };
-    await ada.createConversation(open);
     await ada.allowPlain({ ...open, allowed: true });
+    await ada.createConversation(open);
     await ada.addMembers({ ...open, members: [staff] });
     await ada.send({ to: open.conversation, text: "for all" });
     await becomes(() => texts(ben, open.conversation), ["plain: for all"]);

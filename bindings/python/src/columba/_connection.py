@@ -116,7 +116,8 @@ class Connection(Resource):
 
         A name that exists fails with ALREADY_EXISTS, except for that of a direct conversation. With
         `join`, that conversation gains the missing members instead, whoever owns it.
-        `encryption` makes the nodes reject messages of the other kind. "encrypted" is permanent.
+        `encryption` makes the nodes reject messages of the other kind. "encrypted" is permanent,
+        and is the default on a Device.
         """
         users = names(members)
         create = struct(

@@ -378,6 +378,7 @@ static inline struct told world_carry_out(const struct ask *ask)
         break;
     case ASK_DELETE:
     case ASK_CLEAR_CHAT:
+    case ASK_ENCRYPT:
         break;
     }
     return told;
