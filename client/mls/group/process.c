@@ -182,6 +182,7 @@ static enum mls_error open_sealed(struct incoming *in, const struct mls_private_
     enum mls_ratchet_kind kind = view->content_type == MLS_CONTENT_APPLICATION
                                      ? MLS_RATCHET_APPLICATION
                                      : MLS_RATCHET_HANDSHAKE;
+    in->epoch->secret_tree->is_reader = group->identity->is_reader;
     error = mls_secret_tree_find(in->epoch->secret_tree, sender.leaf, kind, sender.generation,
                                  &in->step);
     if (error != MLS_OK) {

@@ -247,6 +247,21 @@ static void derive_key(const struct mls_suite *suite, const uint8_t *secret, uin
     mls_derive_tree_secret(suite, secret, "key", generation, out_key, suite->aead_key_bytes);
 }
 
+/* A reader (group/support.h) gets an epoch's messages and changes by their ids, which is not the
+ * order of their keys. Its skipped keys take up to 5 MiB for one sender and epoch. */
+#define READER_FORWARD_MAX 16384U
+#define READER_OUT_OF_ORDER_MAX 65536U
+
+static uint32_t skipped_max(const struct mls_secret_tree *tree)
+{
+    return tree->is_reader ? READER_OUT_OF_ORDER_MAX : MLS_OUT_OF_ORDER_MAX;
+}
+
+static uint32_t forward_max(const struct mls_secret_tree *tree)
+{
+    return tree->is_reader ? READER_FORWARD_MAX : MLS_FORWARD_MAX;
+}
+
 /* Appends the keys of generations that are skipped; only the newest are worth keeping. */
 static enum mls_error skip_to(struct mls_secret_tree *tree, struct mls_ratchet *next,
                               uint32_t generation)
@@ -254,7 +269,7 @@ static enum mls_error skip_to(struct mls_secret_tree *tree, struct mls_ratchet *
     uint8_t secret[MLS_HASH_MAX_BYTES];
     enum mls_error error = MLS_OK;
     while (next->generation < generation && error == MLS_OK) {
-        if (generation - next->generation <= MLS_OUT_OF_ORDER_MAX) {
+        if (generation - next->generation <= skipped_max(tree)) {
             uint8_t *kept = mls_secret_take(tree->pool, MLS_MESSAGE_KEY_BYTES);
             if (kept == NULL) {
                 error = MLS_ERR_NO_MEMORY;
@@ -275,11 +290,9 @@ static enum mls_error skip_to(struct mls_secret_tree *tree, struct mls_ratchet *
 }
 
 /* Room for the keys that were kept and those that this step keeps. */
-static uint32_t skipped_room(uint32_t kept, uint32_t ahead)
+static uint32_t skipped_room(const struct mls_secret_tree *tree, uint32_t kept, uint32_t ahead)
 {
-    return ahead >= MLS_OUT_OF_ORDER_MAX || kept + ahead > MLS_OUT_OF_ORDER_MAX
-               ? MLS_OUT_OF_ORDER_MAX
-               : kept + ahead;
+    return kept + ahead > skipped_max(tree) ? skipped_max(tree) : kept + ahead;
 }
 
 /* The ratchet after a message of a generation that lies ahead; its key goes into the step. */
@@ -295,7 +308,7 @@ static enum mls_error step_forward(struct mls_secret_tree *tree, const struct ml
         return MLS_ERR_NO_MEMORY;
     }
     if (ahead > 0) {
-        next->skipped_room = skipped_room(ratchet->skipped_count, ahead);
+        next->skipped_room = skipped_room(tree, ratchet->skipped_count, ahead);
         next->skipped = memory_allocate(tree->memory, next->skipped_room * sizeof(*next->skipped));
         if (next->skipped == NULL) {
             return MLS_ERR_NO_MEMORY;
@@ -338,7 +351,7 @@ enum mls_error mls_secret_tree_find(struct mls_secret_tree *tree, uint32_t leaf,
     enum mls_error error = MLS_OK;
     const struct mls_sender_ratchets *sender = tree->senders[leaf];
     if (sender == NULL) {
-        if (generation > MLS_FORWARD_MAX) {
+        if (generation > forward_max(tree)) {
             return MLS_ERR_TOO_FAR_AHEAD;
         }
         error = descend(tree, out);
@@ -348,7 +361,7 @@ enum mls_error mls_secret_tree_find(struct mls_secret_tree *tree, uint32_t leaf,
         const struct mls_ratchet *ratchet = &sender->ratchet[kind];
         if (generation < ratchet->generation || ratchet->exhausted) {
             error = find_skipped(ratchet, out);
-        } else if (generation - ratchet->generation > MLS_FORWARD_MAX) {
+        } else if (generation - ratchet->generation > forward_max(tree)) {
             error = MLS_ERR_TOO_FAR_AHEAD;
         } else {
             error = step_forward(tree, ratchet, out);
@@ -401,13 +414,18 @@ static void merge_skipped(struct mls_secret_tree *tree, struct mls_ratchet *ratc
     if (next->skipped == NULL) {
         return;
     }
-    while (ratchet->skipped_count + next->skipped_count > next->skipped_room) {
-        forget_skipped(tree, ratchet, 0);
+    const uint32_t all = ratchet->skipped_count + next->skipped_count;
+    const uint32_t leaving = all > next->skipped_room ? all - next->skipped_room : 0;
+    COLUMBA_ASSERT(leaving <= ratchet->skipped_count);
+    for (uint32_t i = 0; i < leaving; i++) {
+        mls_secret_give(tree->pool, ratchet->skipped[i].key_nonce, MLS_MESSAGE_KEY_BYTES);
     }
+    ratchet->skipped_count -= leaving;
     memmove(next->skipped + ratchet->skipped_count, next->skipped,
             next->skipped_count * sizeof(*next->skipped));
     if (ratchet->skipped_count > 0) {
-        memcpy(next->skipped, ratchet->skipped, ratchet->skipped_count * sizeof(*next->skipped));
+        memcpy(next->skipped, ratchet->skipped + leaving,
+               ratchet->skipped_count * sizeof(*next->skipped));
     }
     memory_release(tree->memory, ratchet->skipped);
     ratchet->skipped = next->skipped;

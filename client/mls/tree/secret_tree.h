@@ -50,6 +50,7 @@ struct mls_secret_tree {
     struct mls_secret_pool *pool;
     const struct mls_suite *suite;
     uint32_t leaf_width;
+    bool is_reader;         /* the limits are a reader's; such a tree is never stored */
     uint8_t **node_secrets; /* a node's, in the pool; NULL once consumed or not yet derived */
     struct mls_sender_ratchets **senders;
 };

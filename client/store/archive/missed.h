@@ -8,8 +8,8 @@
 #include "client/secure/recovery/replay.h"
 #include "client/store/internal.h"
 
-/* Within an epoch, messages come before changes: a late reaction to an early message would move
- * its sender's ratchet past the keys of the messages in between. */
+/* Within an epoch, messages come before changes: a change needs its message. The replay keeps the
+ * keys that it skips (mls/tree/secret_tree.c), so the order of keys does not matter. */
 struct missed_position {
     uint8_t epoch[8];
     uint8_t kind;

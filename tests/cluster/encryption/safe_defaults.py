@@ -57,8 +57,27 @@ def the_first_ciphertext_closes_a_conversation() -> None:
     assert not accepts_plain("direct:mimi,otto", "otto")
 
 
+def a_recovery_shows_the_last_edit() -> None:
+    phone = first_device("rosa")
+    host("createConversation", conversation="bills", members=["rosa"])
+    hello = host.say("bills", "hello")
+    until(lambda: phone.texts("bills"), {"hello"})
+    key = phone("createArchive")["recoveryKey"]
+    phone.close()
+    host("edit", number=host.say("bills", "pay to 1111"), text="pay to 2222")
+    host("flush")
+    for turn in range(140):  # more keys than a device keeps for overtaken messages
+        host("react", number=hello, reaction=f"r{turn}")
+        host("flush")
+    host("edit", number=hello, text="hello Rosa")
+    host.say("bills", "are you there?")
+    phone = Device(BRIDGE, WORK, "rosa")
+    phone("joinArchive", recoveryKey=key)
+    assert phone.texts("bills") == {"hello Rosa", "pay to 2222", "are you there?"}
+
+
 for scenario in (a_device_creates_conversations_as_encrypted,
-                 the_first_ciphertext_closes_a_conversation):
+                 the_first_ciphertext_closes_a_conversation, a_recovery_shows_the_last_edit):
     if not sys.argv[4:] or scenario.__name__ in sys.argv[4:]:
         print("-", scenario.__name__.replace("_", " "))
         scenario()
