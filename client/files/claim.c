@@ -40,8 +40,10 @@ static void entry_write(struct file_job *job)
 static void check_schedule(struct file_job *job)
 {
     const struct ledger_entry *entry = &claim_of(job)->work.entry;
-    file_job_await(job, ledger_schedule(job, &entry->file, ledger_overdue_ms(entry), false),
-                   entry_write);
+    const uint64_t overdue_ms = ledger_overdue_ms(entry);
+    const bool is_early = entry->first_check_ms != 0 && entry->first_check_ms < overdue_ms;
+    const uint64_t due_ms = is_early ? entry->first_check_ms : overdue_ms;
+    file_job_await(job, ledger_schedule(job, &entry->file, due_ms, false), entry_write);
 }
 
 static void on_withdrawn(struct file_job *job)

@@ -224,7 +224,7 @@ struct columba_secure_upload {
     const char *directory;
     uint32_t lifetime_s;              /* how long the nodes keep it; 0: for ever */
     struct columba_endpoint endpoint; /* in place of nodes and directory */
-    /* That it is sent to: the nodes keep it no longer than its retention. */
+    /* That it is sent to: if it has a retention, a file that is never sent is removed. */
     const char *conversation;
 };
 

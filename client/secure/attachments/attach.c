@@ -25,6 +25,8 @@
 #define CONNECT_WAIT_MS 2000U
 /* Time for the application to queue the message, whose sender then uploads the deferred file. */
 #define MESSAGE_WAIT_MS 1000U
+/* Time to upload and send a file, however short its conversation's retention is. */
+#define UNSENT_MIN_S 7200U
 
 static void attach_step(struct transfer *transfer);
 
@@ -128,7 +130,7 @@ static void attach_end(struct transfer *transfer)
 {
     struct device *device = transfer->secure->device;
     struct database *cache = transfer->secure->cache;
-    struct deferred_upload later = {.lifetime_s = transfer->own_lifetime_s};
+    struct deferred_upload later = {.lifetime_s = transfer->lifetime_s};
     memcpy(later.conversation, transfer->entry.conversation, sizeof(later.conversation));
     if (is_deferring(transfer) && cache != NULL) {
         alarm_set(transfer->secure->client, transfer->secure->uploader, MESSAGE_WAIT_MS);
@@ -236,6 +238,18 @@ static void space_claimed(struct columba_future *asked, void *user)
     columba_future_destroy(asked);
 }
 
+/* The retention is no TTL, because the file may be sent elsewhere too. It only tells the sweeps
+ * when the first message may have expired, and how long an unused file is worth keeping. */
+static void retention_apply(struct ledger_entry *entry, uint32_t retention_s)
+{
+    const uint32_t wait_s = retention_s > UNSENT_MIN_S ? retention_s : UNSENT_MIN_S;
+    COLUMBA_ASSERT(retention_s > 0);
+    entry->first_check_ms = entry->began_ms + (retention_s * UINT64_C(1000));
+    if (ledger_keeps_unused(entry) || wait_s < entry->unsent_s) {
+        entry->unsent_s = wait_s == FILE_UNSENT_UNSET_S ? wait_s + 1 : wait_s;
+    }
+}
+
 /* The connection has brought the nodes' time, and the gateway's limits. */
 static void node_reached(struct columba_future *asked, void *user)
 {
@@ -247,11 +261,14 @@ static void node_reached(struct columba_future *asked, void *user)
         entry->is_from_device = true;
         entry->began_ms = client_unix_ms(client->core);
         entry->unsent_s = client->file_unsent_s > 0 ? client->file_unsent_s : FILE_UNSENT_UNSET_S;
+        if (transfer->retention_s > 0) {
+            retention_apply(entry, transfer->retention_s);
+        }
         if (transfer->lifetime_s > 0) {
             entry->expires_ms = entry->began_ms + transfer->lifetime_s * UINT64_C(1000);
         }
-        if (transfer->own_lifetime_s > entry->unsent_s) {
-            entry->unsent_s = transfer->own_lifetime_s;
+        if (transfer->lifetime_s > entry->unsent_s) {
+            entry->unsent_s = transfer->lifetime_s;
         }
         transfer_ask(transfer, file_claim(client, entry, client->file_quota_bytes, NULL),
                      space_claimed);
@@ -343,10 +360,7 @@ static void retention_told(struct columba_future *asked, void *user)
 {
     struct transfer *transfer = user;
     if (asked->client != NULL && is_online(asked, transfer, hash_step)) {
-        const uint32_t retention_s = columba_future_conversation(asked)->retention_s;
-        if (retention_s > 0 && (transfer->lifetime_s == 0 || retention_s < transfer->lifetime_s)) {
-            transfer->lifetime_s = retention_s;
-        }
+        transfer->retention_s = columba_future_conversation(asked)->retention_s;
         transfer_next(transfer, transfer->is_from_cache ? cached_begin : hash_step);
     }
     columba_future_destroy(asked);
@@ -413,7 +427,7 @@ struct columba_future *transfer_attach(struct columba_secure *secure,
     }
     transfer->attachment = attachment;
     transfer->memory = memory;
-    transfer->lifetime_s = transfer->own_lifetime_s = attach.lifetime_s;
+    transfer->lifetime_s = attach.lifetime_s;
     snprintf(transfer->entry.conversation, sizeof(transfer->entry.conversation), "%s",
              attach.conversation != NULL ? attach.conversation : "");
     if (transfer_text_set(transfer, &transfer->path, attach.path, "", "") &&
@@ -452,7 +466,7 @@ struct columba_future *transfer_attach_deferred(struct columba_secure *secure,
         transfer_text_set(transfer, &transfer->path, file->about.name, "", "")) {
         transfer->attachment = *file;
         transfer->is_from_cache = true;
-        transfer->lifetime_s = transfer->own_lifetime_s = upload.lifetime_s;
+        transfer->lifetime_s = upload.lifetime_s;
         memcpy(transfer->entry.conversation, upload.conversation, sizeof(upload.conversation));
         transfer_rewind(transfer);
         retention_ask(transfer, upload.conversation);

@@ -23,8 +23,8 @@ struct transfer {
     struct alarm turn;
     void (*step)(struct transfer *transfer);
     struct attachment attachment;
-    uint32_t lifetime_s;
-    uint32_t own_lifetime_s;   /* the caller's, which keeps even a file that is never sent */
+    uint32_t lifetime_s;       /* the caller's, which keeps even a file that is never sent */
+    uint32_t retention_s;      /* of the conversation that the upload names */
     struct ledger_entry entry; /* of an upload to the nodes */
     bool is_resumed;
     bool may_defer;

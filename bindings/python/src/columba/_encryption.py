@@ -65,7 +65,7 @@ class Encryption(Account):
                      ttl: int | None = None) -> str:
         """Stores an encrypted file on the nodes, and returns a secret `media_url` for send().
 
-        The file expires with the retention of `conversation`, or after `ttl` seconds. With a
+        The file stays while a message refers to it, or expires after `ttl` seconds. With a
         `conversation` it works offline: the file then waits in the queue with its message.
         """
         upload = struct("secure_upload", path=Path(path), type=mimetypes.guess_type(path)[0],
