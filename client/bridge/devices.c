@@ -119,10 +119,13 @@ static void group_compare(struct bridge_call *call, const struct input *input)
 
 static void device_link(struct bridge_call *call, const struct input *input)
 {
-    bridge_await(
-        call,
-        columba_secure_link(call->bridge->secure, input->device.text, input->digits.text, NULL),
-        NULL);
+    struct columba_secure *secure = call->bridge->secure;
+    const char *device = input->device.text;
+    bridge_await(call,
+                 input->without_archive.flag
+                     ? columba_secure_link_without_archive(secure, device, input->digits.text, NULL)
+                     : columba_secure_link(secure, device, input->digits.text, NULL),
+                 NULL);
 }
 
 /* A device that was never linked is in no conversation, but the nodes must still bar it. */

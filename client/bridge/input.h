@@ -92,6 +92,7 @@ struct input_push {
     X(retention_seconds, "retentionSeconds", U32)                                                  \
     X(role, "role", TEXT)                                                                          \
     X(rule, "rule", TEXT)                                                                          \
+    X(without_archive, "withoutArchive", FLAG)                                                     \
     X(with_story, "withStory", FLAG)                                                               \
     X(text, "text", TEXT)                                                                          \
     X(timeout_ms, "timeoutMs", U32)                                                                \

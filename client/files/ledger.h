@@ -21,7 +21,7 @@ struct ledger_entry {
     char conversation[COLUMBA_NAME_MAX_BYTES + 1];
     uint64_t began_ms;
     uint32_t unsent_s;
-    uint64_t expires_ms; /* 0: never */
+    uint64_t expires_ms;     /* 0: never */
     uint64_t first_check_ms; /* for a claim, and not stored; 0: when it is overdue */
     bool is_from_device;
     bool predates_references;

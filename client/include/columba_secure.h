@@ -385,10 +385,16 @@ COLUMBA_API enum columba_error_code columba_secure_refused(
 /* Lets another device of the user in, and then into all conversations in which this one is. Where
  * that is broken off any of the user's devices goes on with it. NOT_FOUND: no such device waits;
  * WRONG_KEY: it has other digits; NOT_ALLOWED: this device is none of the user's itself;
- * TOO_LARGE: the user has 32 already. */
+ * TOO_LARGE: the user has 32 already. If this device's store is open and has an archive, the call
+ * ends with columba_archive_share, and can fail as that does: repeat it. The new device's store
+ * then joins by itself, so the backup goes on. */
 COLUMBA_API struct columba_future *columba_secure_link(struct columba_secure *secure,
                                                        const char *device, const char *digits,
                                                        const struct columba_call *call);
+/* The same, but the new device gets no history, and saves nothing to the archive. */
+COLUMBA_API struct columba_future *columba_secure_link_without_archive(
+    struct columba_secure *secure, const char *device, const char *digits,
+    const struct columba_call *call);
 /* Puts a device of the user out, this one or another, and out of all conversations: a lost or
  * stolen one, say. Whoever sends next then puts it out before, as after columba_secure_reset;
  * where it fails, call it again. NOT_FOUND (it never was one), NOT_ALLOWED. columba_device_unlink

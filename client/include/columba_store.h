@@ -514,12 +514,12 @@ COLUMBA_API enum columba_error_code columba_store_block(struct columba_store *st
  * key. */
 COLUMBA_API struct columba_future *columba_archive_create(struct columba_store *store,
                                                           const struct columba_call *call);
-/* The recovery key, for the user to write down: COLUMBA_RECOVERY_KEY_TEXT_BYTES, which the caller
- * wipes. NOT_FOUND: the store has no archive, or does not keep its key. */
+/* Returns the recovery key once, for the user to write down: COLUMBA_RECOVERY_KEY_TEXT_BYTES, which
+ * the caller wipes. Only memory has it, so call this after columba_archive_create and before the
+ * store is closed. NOT_FOUND: the store has no archive, or does not have its key any more. */
 COLUMBA_API enum columba_error_code columba_archive_key(struct columba_store *store, char *out_key);
-/* Erases the recovery key from the store, which goes on saving and sharing without it. Once it is
- * removed, such a device cannot read what is saved later, unless its status was still
- * `is_recovering`. Needs no node. NOT_FOUND: no archive. */
+/* Erases a recovery key that columba_archive_key has not returned, such as one that an earlier
+ * release has stored. Needs no node. NOT_FOUND: no archive. */
 COLUMBA_API struct columba_future *columba_archive_forget_key(struct columba_store *store,
                                                               const struct columba_call *call);
 /* Done when all that the store has now is saved. NOT_FOUND: it has no archive; WRONG_KEY: that was
@@ -527,8 +527,8 @@ COLUMBA_API struct columba_future *columba_archive_forget_key(struct columba_sto
  * create a new one; TOO_LARGE: a message was left out. */
 COLUMBA_API struct columba_future *columba_archive_sync(struct columba_store *store,
                                                         const struct columba_call *call);
-/* The same, and then leaves the key for another device of the user, which has a day to join.
- * NOT_FOUND also if that is not linked (columba_secure_link). */
+/* The same, and then leaves the archive, but never the recovery key, for another device of the
+ * user, which has a day to join. NOT_FOUND also if that is not linked (columba_secure_link). */
 COLUMBA_API struct columba_future *columba_archive_share(struct columba_store *store,
                                                          const char *device,
                                                          const struct columba_call *call);
@@ -557,7 +557,7 @@ struct columba_archive_status {
      */
     struct columba_error_info error;
     bool is_current;     /* the recovery key restores all that this device has, or is sent */
-    bool keeps_key;      /* columba_archive_key has it */
+    bool keeps_key;      /* columba_archive_key has yet to return it */
     bool is_recovering;  /* it keeps a key that reads as much as the recovery key */
     bool is_key_exposed; /* a device was removed that may have kept the recovery key */
 };

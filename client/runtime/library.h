@@ -393,6 +393,10 @@ struct text_policy {
     enum columba_error (*proof_find)(struct text_policy *policy, const struct id *conversation,
                                      const struct id *message, struct arena *arena,
                                      struct slice *out_proof);
+    /* Shares the store's archive with a device that this one has linked, and joins the one that was
+     * shared with this device. NULL: there is nothing to do. A read-only store has neither. */
+    struct columba_future *(*archive_offer)(struct text_policy *policy, const char *device);
+    struct columba_future *(*archive_offer_accept)(struct text_policy *policy);
 };
 /* A device's keys on a client: they know where its user's texts have to be encrypted. */
 struct text_guard {

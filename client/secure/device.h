@@ -334,10 +334,10 @@ struct device {
 
     /* message.c: */
     struct slice sealed;
-    uint64_t read_epoch;  /* file_read_epoch, before the group was followed for the message */
-    uint32_t retention_s; /* of the conversation, which is asked for before each text */
+    uint64_t read_epoch;    /* file_read_epoch, before the group was followed for the message */
+    uint32_t retention_s;   /* of the conversation, which is asked for before each text */
     uint64_t unset_version; /* its membership version, if it has no encryption setting; else 0 */
-    bool has_news;        /* the group may have to change before a text is sealed */
+    bool has_news;          /* the group may have to change before a text is sealed */
 
     audience_step audience_known; /* audience.c */
     struct text_policy *policy;   /* wrap.c: of the device's store; NULL: none is open */

@@ -185,27 +185,40 @@ static void give_begin(struct device *device)
 
 /* ---- taking ---- */
 
+static bool box_open_from(const struct device *device, struct slice sender, struct slice box,
+                          struct parcel *out)
+{
+    return box.size >= BOX_BYTES && box.size <= sizeof(out->bytes) &&
+           shared_derive(device, sender, out->shared) &&
+           crypto_box_open_easy_afternm(out->bytes, box.data + crypto_box_NONCEBYTES,
+                                        box.size - crypto_box_NONCEBYTES, box.data,
+                                        out->shared) == 0;
+}
+
 static bool box_open(const struct device *device, const struct roster *own, struct slice box,
                      struct parcel *out)
 {
-    if (box.size < BOX_BYTES || box.size > sizeof(out->bytes)) {
-        return false;
-    }
     for (size_t i = 0; i < own->device_count; i++) {
-        if (shared_derive(device, own->devices[i].key, out->shared) &&
-            crypto_box_open_easy_afternm(out->bytes, box.data + crypto_box_NONCEBYTES,
-                                         box.size - crypto_box_NONCEBYTES, box.data,
-                                         out->shared) == 0) {
+        if (box_open_from(device, own->devices[i].key, box, out)) {
             return true;
         }
     }
     return false;
 }
 
+static void secret_return(struct device *device, const struct parcel *parcel)
+{
+    struct columba_future *future = future_of(device);
+    if (future != NULL &&
+        (future->secret = call_allocate(future, 1, sizeof(parcel->bytes))) != NULL) {
+        memcpy(future->secret, parcel->bytes, sizeof(parcel->bytes));
+    }
+    task_finish(device);
+}
+
 static void box_told(struct device *device, const struct answer *answer)
 {
     struct slice box = column_of(first_row(answer), COLUMN);
-    struct columba_future *future = future_of(device);
     struct parcel *parcel = task_allocate(device, sizeof(*parcel));
     struct known own;
     if (parcel == NULL || !linked_read(device, &own)) {
@@ -220,15 +233,11 @@ static void box_told(struct device *device, const struct answer *answer)
                   "the archive key on the nodes is not from a device of %s: share it again",
                   device->user);
     } else {
-        if (future != NULL &&
-            (future->secret = call_allocate(future, 1, sizeof(parcel->bytes))) != NULL) {
-            memcpy(future->secret, parcel->bytes, sizeof(parcel->bytes));
-        }
-        task_finish(device);
+        secret_return(device, parcel);
     }
 }
 
-static void take_entered(struct device *device)
+static void box_ask(struct device *device, answer_step heard)
 {
     struct slice key = row_of(device, mls_identity_signature_key(device->identity));
     if (key.size == 0) {
@@ -241,12 +250,102 @@ static void take_entered(struct device *device)
                                          .partition_bytes = strlen(device->user),
                                          .row = key.data,
                                          .row_bytes = key.size}},
-               box_told);
+               heard);
+}
+
+static void take_entered(struct device *device)
+{
+    box_ask(device, box_told);
 }
 
 static void take_begin(struct device *device)
 {
     people_enter(device, take_entered);
+}
+
+/* ---- taking unasked ---- */
+
+/* The act that has linked this device; NULL unless that is recent. Otherwise whoever steals one
+ * device could make the user's others save to an archive of the thief's. */
+static const struct roster_act *recent_link(const struct device *device, const struct roster *own)
+{
+    const struct slice key = mls_identity_signature_key(device->identity);
+    for (size_t i = 0; i < own->device_count; i++) {
+        const struct roster_act *act = &own->devices[i];
+        if (act->kind == ROSTER_ADD && slice_equal(act->key, key) &&
+            device->environment.now_s(NULL) < (act->at_ms / 1000) + LIFETIME_S) {
+            return act;
+        }
+    }
+    return NULL;
+}
+
+/* An old phone may sign out right after linking the new one. One that another device has removed
+ * may be stolen. */
+static bool has_signed_out(const struct roster *own, struct slice key)
+{
+    struct roster_act act;
+    bool has = false;
+    for (struct slice rest = own->bytes; roster_next_act(&rest, &act);) {
+        if (slice_equal(act.key, key)) {
+            has = act.kind == ROSTER_REMOVE && slice_equal(act.by, key);
+        }
+    }
+    return has;
+}
+
+static void offer_await(struct device *device)
+{
+    if (future_of(device) != NULL) {
+        future_of(device)->stamp = 1;
+    }
+    task_finish(device);
+}
+
+static void offer_told(struct device *device, const struct answer *answer)
+{
+    const struct slice box = column_of(first_row(answer), COLUMN);
+    struct parcel *parcel = task_allocate(device, sizeof(*parcel));
+    struct known own;
+    if (parcel == NULL || !linked_read(device, &own)) {
+        return;
+    }
+    const struct roster_act *link = recent_link(device, &own.roster);
+    if (link != NULL &&
+        (box_open(device, &own.roster, box, parcel) ||
+         (has_signed_out(&own.roster, link->by) && box_open_from(device, link->by, box, parcel)))) {
+        secret_return(device, parcel);
+    } else {
+        offer_await(device);
+    }
+}
+
+/* False: no offer can be there now, and the task is over. */
+static bool offer_is_possible(struct device *device)
+{
+    struct known own;
+    if (!device->is_listed) {
+        offer_await(device);
+    } else if (known_read(device, slice_of_text(device->user), &own) &&
+               recent_link(device, &own.roster) == NULL) {
+        task_finish(device);
+    }
+    return !device->is_over;
+}
+
+static void offer_entered(struct device *device)
+{
+    if (offer_is_possible(device)) {
+        box_ask(device, offer_told);
+    }
+}
+
+/* A device that has been listed for long makes no request. */
+static void offer_begin(struct device *device)
+{
+    if (!device->is_listed || offer_is_possible(device)) {
+        people_enter(device, offer_entered);
+    }
 }
 
 /* ---- calls ---- */
@@ -322,6 +421,12 @@ struct columba_future *handover_give(struct columba_secure *secure, const char *
 struct columba_future *handover_take(struct columba_secure *secure, const struct columba_call *call)
 {
     return handover_call(secure, take_begin, &(struct id){{0}}, "", "", call);
+}
+
+struct columba_future *handover_take_offer(struct columba_secure *secure,
+                                           const struct columba_call *call)
+{
+    return handover_call(secure, offer_begin, &(struct id){{0}}, "", "", call);
 }
 
 struct columba_future *handover_give_in(struct columba_secure *secure, const struct id *slot,

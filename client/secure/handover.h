@@ -34,7 +34,11 @@ struct columba_future *handover_give(struct columba_secure *secure, const char *
 /* future->secret: what one of the user's devices has left for this one. */
 struct columba_future *handover_take(struct columba_secure *secure,
                                      const struct columba_call *call);
-/* As these two, in the device's slot of that name. What is left there does not expire. */
+/* As handover_take, but only within a day after this device was linked, and a NULL secret is no
+ * error. future->stamp: 1 if an offer may still come. */
+struct columba_future *handover_take_offer(struct columba_secure *secure,
+                                           const struct columba_call *call);
+/* As handover_give and handover_take, in the device's slot of that name, without expiry. */
 struct columba_future *handover_give_in(struct columba_secure *secure, const struct id *slot,
                                         const char *device, const char *text,
                                         const struct columba_call *call);

@@ -65,13 +65,14 @@ struct job {
     struct slice *opened; /* of secure_open_content */
     void *context;        /* of job_call; valid only while there is a future */
     bool is_begun;
+    const char *linked;   /* the device with which a link shares the archive; NULL: none */
     uint32_t moves;       /* of a late message */
     uint64_t moved_to_ms; /* from the last TOO_LATE */
     struct arena arena;
 
     /* admission.c: */
     struct alarm later;                /* when the task begins, or begins again */
-    struct columba_future *asking;     /* whether the user is a member */
+    struct columba_future *asking;     /* whether the user is a member; person.c: the archive */
     struct columba_error_info refusal; /* that the task has ended with */
     uint32_t pauses;
     bool may_be_barred; /* after a restore: waiting alone may never let the device in */

@@ -148,7 +148,7 @@ static const char *const migrations[] = {
            " PRIMARY KEY (event, name)) WITHOUT ROWID;"
            "CREATE TRIGGER story_trimmed AFTER DELETE ON story"
            " BEGIN DELETE FROM story_user WHERE event = old.number; END;"
-           /* archive_file.h and missed.h. `key` is empty once it is forgotten. */
+           /* archive_file.h and missed.h. `key` is empty, or x'00' while it is unread. */
            "ALTER TABLE archive ADD COLUMN shared BLOB;"
            "ALTER TABLE archive ADD COLUMN secret BLOB;"
            "ALTER TABLE archive ADD COLUMN recovery INTEGER NOT NULL DEFAULT 0;"

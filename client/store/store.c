@@ -173,6 +173,8 @@ static void work_begin(struct columba_store *store)
     encryption_begin(store);
     if (!store->is_read_only) {
         secure_watch_standing(store->secure, &store->bell);
+        store->text_policy.archive_offer = archive_offer;
+        store->text_policy.archive_offer_accept = archive_offer_accept;
         archive_begin(store->archive);
         scrub_begin(&store->scrub, store->client, &store->database);
         trim_begin(store);

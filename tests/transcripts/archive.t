@@ -2,7 +2,7 @@
 `columba search` looks through what a device has.
 
   $ . "$TRANSCRIPTS/world.sh"; up
-  $ quietly columba conversation create garden --by bob --member ann
+  $ quietly columba conversation create garden --by ann --member bob
   $ odd=$'shed\U000e0041'; eventually says garden columba inbox ann
   $ columba archive key ann
   ! columba: ~/share/columba/ann/terminal%20of%20*: it has no archive: create or join one (glob)
@@ -13,14 +13,14 @@
   $ for text in 'red tomatoes' $'green\ntomatoes \e[0m' potatoes; do quietly columba secure send bob garden "$text"; done
   $ has() { command columba archive sync ann; says . columba search ann "$1"; }; eventually has potatoes
 
-The recovery key is printed when it is made, and again when it is asked for.
+The recovery key is printed only when it is made.
 
   $ columba archive create ann >/dev/null; cp out key; tr 0-9a-f x <key; cat err
   xxxxxxxx-xxxxxxxx-xxxxxxxx-xxxxxxxx-xxxxxxxx-xxxxxxxx-xxxxxxxx-xxxxxxxx
-  columba: keep this recovery key away from your devices: anyone who has it can read your history, and it cannot be re-created
-  $ command columba archive key ann | cmp - key
-  $ columba archive key ann --format json | sed "s/$(<key)/<the key>/"
-  {"archive":true,"loaded":0,"unsaved":0,"current":true,"recovery_key":"<the key>"}
+  columba: keep this recovery key away from your devices: anyone who has it can read your history, and it is shown only once
+  $ columba archive key ann
+  ! columba: *: it does not keep the recovery key: if that is lost, create a new archive (glob)
+  [2]
   $ columba archive sync ann
   messages loaded: 0, still to be saved: 0
 
@@ -41,7 +41,7 @@ A new device loads it by that key.
   $ columba search ann potatoes --store new
   <now>  garden  bob: potatoes
 
-A linked one needs no key, once it is shared with it.
+A linked one needs no key.
 
   $ columba archive share ann tablet
   ! columba: sharing the archive: NOT_FOUND: ann has no device tablet: link it first
@@ -49,16 +49,15 @@ A linked one needs no key, once it is shared with it.
   $ quietly columba secure devices ann -d tablet --format json
   $ quietly columba secure link ann tablet $(gojq -r .digits out) -d "terminal of $(uname -n)"
   $ columba archive join ann -d tablet
-  ! columba: loading the archive: NOT_FOUND: no device has shared the archive with this one in the last day: share it again, or give the recovery key
-  [2]
+  messages loaded: 3, still to be saved: 0
   $ columba archive share ann tablet
   messages loaded: 0, still to be saved: 0
   $ columba archive join ann -d tablet --format json
   {"archive":true,"loaded":3,"unsaved":0,"current":true}
 
-A device goes on saving after it has erased the key.
+A device keeps no key that was entered on it, and goes on saving.
 
-  $ quietly columba archive forget-key ann --device new --store new; new key
+  $ new key
   ! columba: *new: it does not keep the recovery key: if that is lost, create a new archive (glob)
   [2]
   $ new sync
@@ -131,7 +130,7 @@ An archive is not made with a key of one's own, which would be found out when it
   $ columba archive create ann tablet | head -n 1
   ! columba: 'create': unknown sub-command or wrong number of arguments
 
-It needs its files; and a node, except to show the key.
+It needs its files; and a node, except for the key.
 
   $ HOME=. XDG_DATA_HOME= command columba archive key ann
   columba: no folder for the device store: set HOME or pass --store FILE
@@ -142,5 +141,4 @@ It needs its files; and a node, except to show the key.
   $ node_stop 1; columba archive sync ann --timeout 50
   ! columba: fetching new messages: * (glob)
   [2]
-  $ columba archive key ann -d tablet --timeout 50 | tr 0-9a-f x
-  xxxxxxxx-xxxxxxxx-xxxxxxxx-xxxxxxxx-xxxxxxxx-xxxxxxxx-xxxxxxxx-xxxxxxxx
+  $ quietly columba archive forget-key ann -d tablet --timeout 50

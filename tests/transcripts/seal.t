@@ -26,7 +26,7 @@ From then on they need the key, as bytes or as digits, by an option or else by a
   secure terminal  since <now>
   $ COLUMBA_STORE_KEY_FILE=hex here search ann word
   $ COLUMBA_STORE_KEY_FILE=other COLUMBA_PASSPHRASE_FILE=other here search ann word --store-key-file raw
-  $ quietly columba archive key ann --store-key-file <(cat raw)
+  $ quietly columba archive sync ann --store-key-file <(cat raw)
 
 Only who has it can change it.
 

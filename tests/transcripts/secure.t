@@ -2,7 +2,7 @@
 itself; its keys lie in the data folder, for nobody else to see.
 
   $ . "$TRANSCRIPTS/world.sh"; up
-  $ quietly columba conversation create garden --by ann --member bob
+  $ quietly columba conversation create garden --by bob --member ann
   $ eventually says garden columba inbox bob
   $ quietly columba sync bob --secure; quietly columba sync bob --device plain
   $ find share -printf '%m %p\n' | sort -k 2

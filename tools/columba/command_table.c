@@ -334,8 +334,8 @@ const struct tool_command command_table[] = {
         .usage = "create|key|forget-key|sync|join|recover|delete USER\n"
                  "share USER DEVICE",
         .text = "Manages an encrypted copy of the history of 'columba chat', stored on the nodes.\n"
-                "'create' starts an archive and prints its recovery key; 'key' prints that key "
-                "again, until 'forget-key' erases it from the device. "
+                "'create' starts an archive and prints its recovery key, once. 'key' prints and "
+                "erases a key that an earlier release has stored; 'forget-key' only erases it. "
                 "'sync' uploads the messages that the archive lacks. 'share' gives a linked "
                 "device access, and 'join' loads the archive there. 'recover' loads it with the "
                 "recovery key. 'delete' deletes it.",

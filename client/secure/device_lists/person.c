@@ -1,4 +1,6 @@
 /* Whose device is whose: the calls of columba_secure.h about users. */
+#include <stdio.h>
+
 #include "client/secure/job.h"
 #include "client/secure/refusal.h"
 
@@ -137,12 +139,45 @@ enum columba_error_code columba_secure_refused(struct columba_secure *secure,
 
 static void groups_update(struct job *job);
 
+/* NULL: no store is open that could have an archive. */
+static struct text_policy *archive_keeper(const struct job *job)
+{
+    struct text_policy *policy = job->secure->guard.policy;
+    return policy != NULL && policy->archive_offer != NULL ? policy : NULL;
+}
+
+static void archive_offered(struct columba_future *offer, void *user)
+{
+    struct job *job = user;
+    struct columba_error_info error = offer->error;
+    /* These two: the archive was deleted, or has stopped. So there is no backup to continue. */
+    if (error.code == COLUMBA_ERROR_WRONG_KEY || error.code == COLUMBA_ERROR_NOT_ALLOWED) {
+        error_fill(&error, COLUMBA_OK, "%s", "");
+    } else if (error.code != COLUMBA_ERROR_OK) {
+        snprintf(error.text, sizeof(error.text),
+                 "the device is linked, but lacks the archive: link it again (%.300s)",
+                 offer->error.text);
+    }
+    job_end(job, &error);
+}
+
+/* Last, so that the archive has every message that the new device cannot decrypt. */
+static void groups_updated(struct job *job)
+{
+    struct text_policy *keeper = job->linked != NULL ? archive_keeper(job) : NULL;
+    job->asking = keeper != NULL ? keeper->archive_offer(keeper, job->linked) : NULL;
+    if (job->asking != NULL) {
+        columba_future_set_callback(job->asking, archive_offered, job);
+    } else {
+        job_end(job, &(struct columba_error_info){.code = COLUMBA_ERROR_OK});
+    }
+}
+
 /* A group that has changed too often since it was read waits until it was. What the nodes do not do
  * now, they are asked for later: with the next key packages, by each of the user's devices. */
 static void group_updated(struct task *task, const struct columba_error_info *error)
 {
     struct job *job = container_of(task, struct job, task);
-    struct columba_error_info fine;
     bool goes_on = error->code == COLUMBA_ERROR_OK ? task->has_more
                                                    : error->code == COLUMBA_ERROR_STALE_MEMBERS;
     if (goes_on) {
@@ -150,8 +185,7 @@ static void group_updated(struct task *task, const struct columba_error_info *er
         return;
     }
     job->secure->device->updated = 0;
-    error_fill(&fine, COLUMBA_OK, "%s", "");
-    job_end(job, &fine);
+    groups_updated(job);
 }
 
 /* One after the other, with what else the device has to do in between, and each in the time of a
@@ -200,17 +234,67 @@ void person_update(struct columba_secure *secure)
     }
 }
 
+/* No error of the archive may keep a stolen device from being removed. */
+static void offer_accepted(struct columba_future *accepting, void *user)
+{
+    struct job *job = user;
+    if (accepting->client == NULL) {
+        job_end(job, &accepting->error);
+        return;
+    }
+    columba_future_destroy(accepting);
+    job->asking = NULL;
+    job_begin(job);
+}
+
+enum list_change { LIST_LINK, LIST_LINK_WITHOUT_ARCHIVE, LIST_UNLINK };
+
+/* A new device first joins the archive that it was offered. Afterwards the offer's sender may be
+ * removed, or the next device would get no archive. */
+static struct columba_future *list_change(struct columba_secure *secure, enum list_change change,
+                                          const char *device, const char *digits,
+                                          const struct columba_call *call)
+{
+    struct columba_future *future = call_begin_own(secure == NULL ? NULL : secure->client, call);
+    if (!call_is_begun(future)) {
+        return call_end(future);
+    }
+    struct job *job =
+        change == LIST_UNLINK
+            ? person_job(secure, future, people_unlink, roster_shrunk, "device", device, NULL)
+            : person_job(secure, future, people_link, roster_changed, "device", device,
+                         digits == NULL ? "" : digits);
+    if (job == NULL) {
+        return call_end(future);
+    }
+    struct text_policy *keeper = archive_keeper(job);
+    job->linked = change == LIST_LINK ? job->task.members[0] : NULL;
+    job->asking = keeper != NULL ? keeper->archive_offer_accept(keeper) : NULL;
+    if (job->asking != NULL) {
+        columba_future_set_callback(job->asking, offer_accepted, job);
+    } else {
+        job_begin(job);
+    }
+    return call_end(future);
+}
+
 struct columba_future *columba_secure_link(struct columba_secure *secure, const char *device,
                                            const char *digits, const struct columba_call *call)
 {
-    return person_call(secure, people_link, roster_changed, "device", device,
-                       digits == NULL ? "" : digits, call);
+    return list_change(secure, LIST_LINK, device, digits, call);
+}
+
+struct columba_future *columba_secure_link_without_archive(struct columba_secure *secure,
+                                                           const char *device, const char *digits,
+                                                           const struct columba_call *call)
+{
+    return list_change(secure, LIST_LINK_WITHOUT_ARCHIVE, device, digits, call);
 }
 
 struct columba_future *columba_secure_unlink(struct columba_secure *secure, const char *device,
                                              const struct columba_call *call)
 {
-    return person_call(secure, people_unlink, roster_shrunk, "device", device, NULL, call);
+    return list_change(secure, LIST_UNLINK, device, NULL, call);
 }
 
 struct columba_future *columba_secure_reset(struct columba_secure *secure,

@@ -19,6 +19,8 @@
 #define HEAD "" /* its one zero byte comes before all places */
 /* An idle store learns this late that another device has replaced or deleted the archive. */
 #define HEAD_EACH_MS (15u * 60u * 1000u)
+/* A device without an archive looks for an offer after pauses that double up to this. */
+#define OFFER_PAUSE_MAX_MS (60u * 1000u)
 
 /* ERR_CORRUPT: more than two columns take. No row can use up the arena, and so stop a load. */
 static enum columba_error value_take(const struct columba_row *row, struct arena *arena,
@@ -527,6 +529,8 @@ static void merge_branch(struct archive *archive)
 static const archive_step creating[] = {predecessor_drain, CREATING};
 static const archive_step joining[] = {key_take,    head_check, shared_compare, key_keep,
                                        trust_check, LOADING,    load_done};
+/* The store's next run loads it. */
+static const archive_step accepting[] = {key_offer_take, head_check, key_keep, run_done};
 static const archive_step recovering[] = {
     NULL,        head_check,     key_compare, merge_branch,    key_keep_to_recover,
     trust_check, old_copy_check, LOADING,     archive_recover, load_done};
@@ -561,20 +565,26 @@ static void archive_look(struct alarm *alarm)
     const bool has_successor = successor_is_due(database);
     if (database_end(database) != COLUMBA_OK || state.has_key || has_gap) {
         alarm_set(store->client, alarm, LOOK_EACH_MS);
+    } else if (archive->awaits_offer) {
+        alarm_set(store->client, alarm, archive->offer_pause_ms);
+        archive->offer_pause_ms = archive->offer_pause_ms < OFFER_PAUSE_MAX_MS / 2
+                                      ? 2 * archive->offer_pause_ms
+                                      : OFFER_PAUSE_MAX_MS;
     }
     if (archive->run.steps != NULL || !store->follower.is_complete || store->is_stopped) {
         return;
     }
     const uint64_t now_ms = library_now(store->client);
-    const bool has_work =
-        state.has_key && (state.recovery != RECOVERY_NONE || has_successor || state.has_news ||
-                          now_ms >= archive->head_due_ms || !has_caught_up(store, &state));
+    const bool has_work = state.has_key ? state.recovery != RECOVERY_NONE || has_successor ||
+                                              state.has_news || now_ms >= archive->head_due_ms ||
+                                              !has_caught_up(store, &state)
+                                        : archive->awaits_offer;
     archive->has_tried_catch_up = has_gap && !(has_work && archive->has_tried_catch_up);
     if (archive->has_tried_catch_up) {
         archive->run.steps = catching_up;
         run_next(archive);
     } else if (has_work) {
-        archive->run.steps = syncing;
+        archive->run.steps = state.has_key ? syncing : accepting;
         run_next(archive);
     }
 }
@@ -607,6 +617,8 @@ void archive_begin(struct archive *archive)
 {
     const struct columba_store *store = archive->store;
     if (store->secure != NULL) {
+        archive->awaits_offer = true;
+        archive->offer_pause_ms = LOOK_FIRST_MS;
         alarm_set(store->client, &archive->alarm, LOOK_FIRST_MS);
     }
 }
@@ -622,6 +634,9 @@ void archive_end(struct archive *archive)
 
 void archive_destroy(struct archive *archive)
 {
+    if (archive != NULL) {
+        sodium_memzero(&archive->unread_key, sizeof(archive->unread_key));
+    }
     free(archive);
 }
 
@@ -630,6 +645,10 @@ void archive_destroy(struct archive *archive)
 #define OLD_COPY_TEXT                                                                              \
     "this device was restored from an old copy and may lack messages: enter the recovery key "     \
     "that it had then, before that key's archive is deleted"
+
+#define LOST_KEY_TEXT                                                                              \
+    "the store was closed before it had returned this archive's recovery key, so nobody has that " \
+    "key: create a new archive"
 
 static void caller_left(struct columba_future *future)
 {
@@ -722,6 +741,31 @@ struct columba_future *columba_archive_share(struct columba_store *store, const 
     return call_end(future);
 }
 
+/* ---- for changes of the user's device list ---- */
+
+/* A failing file counts as one with an archive, so that sharing reports it. */
+static bool has_archive(struct columba_store *store)
+{
+    const bool has_key = archive_file_state(run_file_begin(store->archive, DATABASE_READ)).has_key;
+    return database_end(&store->database) != COLUMBA_OK || has_key;
+}
+
+struct columba_future *archive_offer_accept(struct text_policy *policy)
+{
+    struct columba_store *store = container_of(policy, struct columba_store, text_policy);
+    return store->archive->awaits_offer && !has_archive(store)
+               ? archive_call(store, accepting, NULL, NULL)
+               : NULL;
+}
+
+struct columba_future *archive_offer(struct text_policy *policy, const char *device)
+{
+    struct columba_store *store = container_of(policy, struct columba_store, text_policy);
+    return has_archive(store) ? columba_archive_share(store, device, NULL) : NULL;
+}
+
+/* ---- status ---- */
+
 void columba_archive_status_get(struct columba_store *store,
                                 struct columba_archive_status *out_status)
 {
@@ -730,19 +774,23 @@ void columba_archive_status_get(struct columba_store *store,
     }
     struct database *database = run_file_begin(store->archive, DATABASE_READ);
     const struct archive_state state = archive_file_state(database);
+    const bool keeps_key =
+        state.has_recovery_key || (state.is_key_unread && recovery_key_is_kept(store->archive));
     *out_status = (struct columba_archive_status){.has_archive = state.has_key,
                                                   .is_loading = state.is_loading,
                                                   .loaded = state.loaded,
                                                   .refused = state.refused,
                                                   .unsaved = archive_file_unsaved_count(database),
                                                   .error = store->archive->error,
-                                                  .keeps_key = state.has_recovery_key,
+                                                  .keeps_key = keeps_key,
                                                   .is_recovering = state.recovery != RECOVERY_NONE,
                                                   .is_key_exposed = state.is_exposed};
     const bool has_gap = archive_file_last_checkpoint(database) > 0;
     const bool lacks_messages = old_copy_lacks_messages(database) && state.has_key;
     if (database_end(database) != COLUMBA_OK) {
         error_fill(&out_status->error, database->error, "%s", database->text);
+    } else if (state.is_key_unread && !keeps_key) {
+        error_fill(&out_status->error, ERR_NOT_FOUND, "%s", LOST_KEY_TEXT);
     } else if (lacks_messages) {
         if (out_status->error.code == COLUMBA_ERROR_OK && !state.is_loading) {
             error_fill(&out_status->error, ERR_OLDER_COPY, "%s", OLD_COPY_TEXT);

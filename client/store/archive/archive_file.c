@@ -3,6 +3,7 @@
 #include <sodium.h>
 #include <stdio.h>
 
+#include "base/assert.h"
 #include "client/store/chat/chat.h"
 
 struct archive_state archive_file_state(struct database *database)
@@ -16,7 +17,8 @@ struct archive_state archive_file_state(struct database *database)
     if (database_row(database, row)) {
         struct slice cursor = column_bytes(row, 1);
         state = (struct archive_state){.has_key = true,
-                                       .has_recovery_key = column_number(row, 6) > 0,
+                                       .has_recovery_key = column_number(row, 6) > 1,
+                                       .is_key_unread = column_number(row, 6) == 1,
                                        .recovery = column_number(row, 5),
                                        .trust = (enum archive_trust)column_number(row, 7),
                                        .is_exposed = column_number(row, 8) != 0,
@@ -101,10 +103,19 @@ void archive_file_adopt(struct database *database, const struct archive_keys *ke
         database_do_once(database, "REPLACE INTO unsaved (conversation, id) SELECT conversation, id"
                                    " FROM message WHERE is_sealed AND state IN (0, 3)");
     }
-    if (archive_keys_have_recovery(keys)) {
-        database_do(database, "UPDATE archive SET key = ?1",
-                    VALUES(of_bytes(slice_of(keys->recovery.bytes, RECOVERY_KEY_BYTES))));
-    }
+}
+
+void archive_file_mark_key_unread(struct database *database)
+{
+    database_do_once(database, "UPDATE archive SET key = x'00'");
+}
+
+/* Whoever enters the key has read it. */
+void archive_file_recovery_begin(struct database *database, const struct archive_keys *keys)
+{
+    COLUMBA_ASSERT(archive_keys_have_recovery(keys));
+    archive_file_recovery_set(database, RECOVERY_BEGUN);
+    archive_file_forget_key(database, keys);
 }
 
 void archive_file_trust_raise(struct database *database, enum archive_trust trust)

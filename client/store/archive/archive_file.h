@@ -22,7 +22,8 @@ enum archive_trust {
 
 struct archive_state {
     bool has_key;
-    bool has_recovery_key;
+    bool has_recovery_key; /* a release before 0.7.0 has stored it */
+    bool is_key_unread;    /* this store has made the key, and has not yet returned it */
     enum archive_trust trust;
     bool is_exposed;  /* a device was removed after the key was made */
     bool has_skipped; /* a message that was too large */
@@ -49,7 +50,11 @@ void archive_file_trust_raise(struct database *database, enum archive_trust trus
 /* If it is the store's. */
 void archive_file_forget(struct database *database, const struct archive_keys *keys);
 
-/* Erases the recovery key. The secret key that follows from it stays until a recovery has ended. */
+/* The store has just made the archive. It records only that the key is unread, never the key. */
+void archive_file_mark_key_unread(struct database *database);
+/* Keeps the secret key that follows from the recovery key, until the recovery has ended. */
+void archive_file_recovery_begin(struct database *database, const struct archive_keys *keys);
+/* Erases a stored recovery key, or that mark. The secret key stays until a recovery has ended. */
 void archive_file_forget_key(struct database *database, const struct archive_keys *keys);
 void archive_file_recovery_set(struct database *database, uint64_t recovery);
 

@@ -58,17 +58,29 @@ void key_take(struct archive *archive)
     run_ask(archive, handover_take(archive->store->secure, &archive->run.call), key_taken);
 }
 
+static void offer_told(struct archive *archive, const struct columba_future *answer)
+{
+    if (answer->secret != NULL) {
+        key_taken(archive, answer);
+    } else {
+        archive->awaits_offer = answer->stamp != 0;
+        run_done(archive);
+    }
+}
+
+void key_offer_take(struct archive *archive)
+{
+    archive->run.is_quiet = true;
+    run_ask(archive, handover_take_offer(archive->store->secure, &archive->run.call), offer_told);
+}
+
 void key_give(struct archive *archive)
 {
     struct run *run = &archive->run;
     char text[2 * sizeof(run->keys.shared) + 1];
     _Static_assert(sizeof(text) <= HANDOVER_MAX_BYTES, "the keys are handed over whole");
-    if (archive_keys_have_recovery(&run->keys)) {
-        recovery_key_to_text(&run->keys.recovery, text);
-    } else {
-        sodium_bin2hex(text, sizeof(text), (const uint8_t *)&run->keys.shared,
-                       sizeof(run->keys.shared));
-    }
+    sodium_bin2hex(text, sizeof(text), (const uint8_t *)&run->keys.shared,
+                   sizeof(run->keys.shared));
     run_ask(archive, handover_give(archive->store->secure, run->devices.name, text, &run->call),
             run_resume);
     sodium_memzero(text, sizeof(text));
@@ -150,11 +162,20 @@ static bool key_store(struct archive *archive, enum archive_trust trust, bool re
     archive_file_trust_raise(database, trust);
     archive_file_load_begin(database);
     if (recovers) {
-        archive_file_recovery_set(database, RECOVERY_BEGUN);
+        archive_file_recovery_begin(database, &archive->run.keys);
+    } else if (trust == TRUST_GRANTED) {
+        archive_file_mark_key_unread(database);
     }
     if (!run_file_end(archive)) {
         return false;
     }
+    if (trust == TRUST_GRANTED) {
+        archive->unread_key = archive->run.keys.recovery;
+    } else if (is_other || recovers) {
+        sodium_memzero(&archive->unread_key, sizeof(archive->unread_key));
+    }
+    archive->run.is_quiet = false;
+    archive->awaits_offer = false;
     memset(archive->published, 0, sizeof(archive->published));
     alarm_set(archive->store->client, &archive->alarm, LOOK_FIRST_MS);
     return escrow_apply(archive, trust == TRUST_GRANTED ? escrow_set : escrow_unset_other);
@@ -210,8 +231,29 @@ void recovery_key_erase(struct archive *archive)
 {
     archive_file_forget_key(run_file_begin(archive, DATABASE_MAKE_SURE), &archive->run.keys);
     if (run_file_end(archive)) {
+        sodium_memzero(&archive->unread_key, sizeof(archive->unread_key));
         run_next(archive);
     }
+}
+
+/* Inside a transaction. Another process may have replaced the archive since this one made a key. */
+static bool recovery_key_find(struct archive *archive, struct archive_keys *out_keys)
+{
+    struct database *database = &archive->store->database;
+    if (!archive_file_state(database).is_key_unread) {
+        return archive_file_keys(database, out_keys) && archive_keys_have_recovery(out_keys);
+    }
+    out_keys->recovery = archive->unread_key;
+    archive_keys_derive(out_keys);
+    return archive_file_is_ours(database, out_keys);
+}
+
+bool recovery_key_is_kept(struct archive *archive)
+{
+    struct archive_keys keys;
+    const bool is_kept = recovery_key_find(archive, &keys);
+    sodium_memzero(&keys, sizeof(keys));
+    return is_kept;
 }
 
 enum columba_error_code columba_archive_key(struct columba_store *store, char *out_key)
@@ -220,18 +262,23 @@ enum columba_error_code columba_archive_key(struct columba_store *store, char *o
     if (store == NULL || out_key == NULL || !library_is_own(store->client)) {
         return COLUMBA_ERROR_INVALID;
     }
-    if (!archive_file_keys(run_file_begin(store->archive, DATABASE_READ), &key)) {
-        database_fail(&store->database, ERR_NOT_FOUND, "it has no archive: create or join one");
-    } else if (!archive_keys_have_recovery(&key)) {
-        database_fail(&store->database, ERR_NOT_FOUND,
+    struct database *database = run_file_begin(store->archive, DATABASE_MAKE_SURE);
+    if (!archive_file_state(database).has_key) {
+        database_fail(database, ERR_NOT_FOUND, "it has no archive: create or join one");
+    } else if (recovery_key_find(store->archive, &key)) {
+        archive_file_forget_key(database, &key);
+    } else {
+        database_fail(database, ERR_NOT_FOUND,
                       "it does not keep the recovery key: if that is lost, create a new archive");
     }
-    enum columba_error error = database_end(&store->database);
+    enum columba_error error = database_end(database);
     if (error == COLUMBA_OK) {
         recovery_key_to_text(&key.recovery, out_key);
+        sodium_memzero(&store->archive->unread_key, sizeof(store->archive->unread_key));
+        store_changed(store);
     }
     snprintf(store->error, sizeof(store->error), "%.*s", (int)sizeof(store->error) - 1,
-             store->database.text);
+             database->text);
     sodium_memzero(&key, sizeof(key));
     return (enum columba_error_code)error;
 }

@@ -12,7 +12,9 @@ void key_read(struct archive *archive);
 void key_parse(struct archive *archive, const char *text);
 void key_make(struct archive *archive);
 void key_take(struct archive *archive);
-/* To the device that the run names. */
+/* As key_take, on a device that may just have been linked. Without an offer, it ends the run. */
+void key_offer_take(struct archive *archive);
+/* To the device that the run names, without the recovery key. */
 void key_give(struct archive *archive);
 
 /* Sets run.is_foreign if keys from the user may not replace the store's. */
@@ -29,6 +31,8 @@ void key_follow(struct archive *archive);
 
 void key_forget(struct archive *archive);
 void recovery_key_erase(struct archive *archive);
+/* Inside a transaction: whether columba_archive_key would return the recovery key. */
+bool recovery_key_is_kept(struct archive *archive);
 
 /* `change`: a function of escrow.h. False: the run has failed. */
 bool escrow_apply(struct archive *archive,

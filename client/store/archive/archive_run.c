@@ -22,12 +22,15 @@ void run_drop(struct archive *archive)
 static void run_end(struct archive *archive, const struct columba_error_info *error)
 {
     struct columba_future *future = archive->run.future;
-    archive->error = *error;
+    const struct columba_error_info outcome = *error;
+    if (!archive->run.is_quiet) {
+        archive->error = outcome;
+        store_changed(archive->store);
+    }
     run_drop(archive);
-    store_changed(archive->store);
     if (future != NULL) {
         future->left = NULL;
-        future->error = archive->error;
+        future->error = outcome;
         future_done(future);
     }
 }

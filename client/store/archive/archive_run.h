@@ -64,6 +64,9 @@ struct archive {
     unsigned purge_retries;
     uint64_t head_due_ms;    /* when even an idle store checks that its archive is still in use */
     bool has_tried_catch_up; /* in its last run, so that saving gets the next one */
+    struct recovery_key unread_key; /* from its creation until columba_archive_key; else zeros */
+    bool awaits_offer;              /* the device that links this one may yet share an archive */
+    uint32_t offer_pause_ms;
     struct run {
         const archive_step *steps;     /* that are left; NULL: there is no run */
         struct columba_future *future; /* NULL: nobody waits */
@@ -91,6 +94,7 @@ struct archive {
         unsigned successors;   /* that this run has followed */
         size_t announced;      /* of `devices` */
         bool expects_absence;  /* NOT_FOUND and the like answer the question in flight */
+        bool is_quiet;         /* its error is not the archive's, because the store has none */
         enum escrow_origin origin;
         struct recovery_round round;
     } run;

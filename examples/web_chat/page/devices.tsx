@@ -72,7 +72,7 @@ const ignoring = (...codes: string[]) => (error: unknown) => {
 };
 
 /** Loads the old backup first, because other devices may have saved what this one lacks. */
-async function replaceBackup(device: Device): Promise<void> {
+async function replaceBackup(device: Device, showKey: (key: string) => void): Promise<void> {
   const old = (await device.status()).archive.keepsKey ? await device.archiveKey() : undefined;
   if (old) {
     await device.joinArchive(old).catch(ignoring("CORRUPT", "WRONG_KEY"));
@@ -82,25 +82,20 @@ async function replaceBackup(device: Device): Promise<void> {
     await device.joinArchive().catch(ignoring("CORRUPT"));
     await device.deleteArchive();
   }
-  await device.createArchive();
+  showKey((await device.createArchive()).recoveryKey);
   if (old) await device.deleteArchive(old).catch(ignoring("WRONG_KEY"));
 }
 
-/** Makes a backup if there is none. Its key is shown once and erased, so that a stolen browser does not have it. */
+/** Makes a backup if there is none. The device returns its key once, so a stolen browser does not have it. */
 async function backUp(device: Device, showKey: (key: string) => void): Promise<void> {
-  if (!(await syncBackup(device))) await replaceBackup(device);
-  if (!(await device.status()).archive.keepsKey) return;
-  showKey((await device.archiveKey()).recoveryKey);
-  await device.forgetArchiveKey();
+  if (!(await syncBackup(device))) await replaceBackup(device, showKey);
+  if ((await device.status()).archive.keepsKey) showKey((await device.archiveKey()).recoveryKey);
 }
 
 async function restore(device: Device, key: string): Promise<void> {
   const hasStopped = async () => (await device.status()).archive.error?.code === "NOT_ALLOWED";
   if ((await device.status()).archive.exists && !(await syncBackup(device)) && !(await hasStopped())) await device.deleteArchive();
-  const hasUnshownKey = (await device.status()).archive.keepsKey;
   await device.joinArchive({ recoveryKey: key.trim() });
-  // Replacing a stopped backup needs its key.
-  if (!hasUnshownKey && !(await hasStopped())) await device.forgetArchiveKey();
 }
 
 /** What keeps the backup from becoming complete by itself. */
@@ -135,7 +130,7 @@ function Backup({ archive, shownKey, showKey }: { archive: Status["archive"]; sh
   const submit = async () => {
     if (replaces) {
       if (!confirm("Replace the recovery key? The old one stops working. Your other devices switch to the new backup by themselves.")) return;
-      await replaceBackup(device);
+      await replaceBackup(device, showKey);
     }
     await backUp(device, showKey);
   };
@@ -212,7 +207,7 @@ export function DevicesDialog({ archive }: { archive?: Status["archive"] }): JSX
   const link = async ({ code = "", history }: Fields) => {
     const [, name, digits] = LINK_CODE.exec(code.trim()) ?? [];
     if (!name || !digits) throw new UserError("Enter the whole code: the device's name and 30 digits.");
-    await device.link({ device: name, digits });
+    await device.link({ device: name, digits, withoutArchive: !history });
     await load();
     if (!history) return;
     await backUp(device, setRecoveryKey);

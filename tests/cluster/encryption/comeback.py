@@ -99,7 +99,7 @@ def other_devices_follow_a_replaced_key() -> None:
     back_up(phone)
     laptop, kiosk = Device(BRIDGE, WORK, "rita"), Device(BRIDGE, WORK, "rita")
     phone.link(laptop)
-    phone.link(kiosk)
+    phone("link", device=kiosk.name, digits=kiosk("person")["digits"], withoutArchive=True)
     phone.share(laptop)
     laptop.close()
     back_up(phone)
@@ -133,7 +133,7 @@ def an_old_key_merges_its_history() -> None:
     phone("joinArchive", recoveryKey=old)
     everything = {"saved", "sent to the lost phone", "new"}
     assert phone.texts("diary") == everything
-    assert phone("archiveKey")["recoveryKey"] == new
+    assert phone.error_of("archiveKey") == "NOT_FOUND"
     phone.close()
     assert recovered("mona", new, "diary") == everything
 

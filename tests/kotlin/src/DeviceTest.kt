@@ -204,7 +204,8 @@ class DeviceTest : Scenarios() {
         phone.link("laptop", laptop.person().digits)
         phone.shareArchive("laptop")
         laptop.joinArchive()
-        assertEquals(key, laptop.archiveKey())
+        assertFalse(runCatching { phone.archiveKey() }.isSuccess)
+        laptop.joinArchive(key)
         laptop.forgetArchiveKey()
         assertFalse(runCatching { laptop.archiveKey() }.isSuccess)
         laptop.awaitMessage(chat) { it.text == "before the laptop" }

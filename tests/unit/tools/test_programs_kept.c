@@ -139,7 +139,7 @@ static void an_archive_is_recovered_by_a_key_that_is_typed_and_not_without_one(v
     (void)state;
     char key[72];
     ended(command("archive create alice -d a --format json"), 0, "`recovery_key`:`");
-    ended(command("archive key alice -d a"), 0, "");
+    ended(command("archive create alice -d a"), 0, "");
     assert_int_equal(sscanf(inside.out, "%71s", key), 1);
     failed(command("archive recover alice -d b"), "the recovery key is missing");
     inside.is_terminal = true;
@@ -150,8 +150,8 @@ static void an_archive_is_recovered_by_a_key_that_is_typed_and_not_without_one(v
     node->refused_type = MESSAGE_SYNC;
     fake_refuse(node, (struct message_status){.error = ERR_UNLINKED});
     failed(command("archive delete alice -d a"), "fetching new messages: UNLINKED");
-    ended(command("archive key alice -d a"), 0, key);
-    ended(command("archive key alice -d b"), 0, key);
+    failed(command("archive key alice -d a"), "it does not keep the recovery key");
+    failed(command("archive key alice -d b"), "it does not keep the recovery key");
 }
 
 #define LARGE UINT64_C(5000000000)

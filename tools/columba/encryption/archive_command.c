@@ -80,14 +80,16 @@ static bool create_run(struct archiving *it)
     if (!finish(it, columba_archive_create(it->store, NULL), "creating")) {
         return false;
     }
-    if (!sync_run(it)) {
-        tool_say(it->tool, "the archive was created: 'archive sync' resumes the upload, 'archive "
-                           "key' shows its recovery key");
+    const bool is_saved = sync_run(it);
+    if (!key_run(it)) {
         return false;
     }
     tool_say(it->tool, "keep this recovery key away from your devices: anyone who has it can read "
-                       "your history, and it cannot be re-created");
-    return key_run(it);
+                       "your history, and it is shown only once");
+    if (!is_saved) {
+        tool_say(it->tool, "the archive was created: 'archive sync' resumes the upload");
+    }
+    return is_saved;
 }
 
 static bool share_run(struct archiving *it)
@@ -198,6 +200,9 @@ static enum tool_exit archive(struct archiving *it)
     const bool is_local = action->run == key_run || action->run == forget_run;
     if (!secret_read(it->tool, &it->recovery) || !files_open(it) || (!is_local && !catch_up(it)) ||
         !action->run(it)) {
+        if (it->shown[0]) {
+            result_print(it);
+        }
         return TOOL_FAILED;
     }
     result_print(it);

@@ -357,6 +357,8 @@ static enum tool_exit action_run(struct tool *tool, struct secure_options *optio
     struct columba_store *store = NULL;
     if (is_done && (action->run_so == edit_run || action->run == secure_react_run)) {
         store = command_lending_store(tool, secure, options->device, options->keys);
+    } else if (is_done && action->run == secure_link_run) {
+        is_done = command_archive_store(tool, secure, options->device, options->keys, &store);
     }
     if (is_done) {
         is_done = action->run ? action->run(tool, secure) : action->run_so(tool, secure, options);

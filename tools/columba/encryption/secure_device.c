@@ -82,22 +82,55 @@ static char *store_path_of(const char *keys)
     return suffix && strcmp(suffix, ".keys") == 0 ? strndup(keys, (size_t)(suffix - keys)) : NULL;
 }
 
-struct columba_store *command_lending_store(struct tool *tool, struct columba_secure *secure,
-                                            const char *device, const char *keys)
+/* NULL with NOT_FOUND: there is none. */
+static struct columba_store *store_beside_open(struct tool *tool, struct columba_secure *secure,
+                                               const char *device, const char *keys,
+                                               bool is_read_only,
+                                               struct columba_error_info *out_error)
 {
     const char *user = tool->arguments[1];
     const char *name = device ? device : tool_device(tool, SECURE_DEVICE_DEFAULT);
     char *path = keys ? store_path_of(keys) : command_store_path(tool, user, name, false);
     if (!path) {
+        *out_error = (struct columba_error_info){.code = COLUMBA_ERROR_NOT_FOUND};
         return NULL;
     }
-    struct columba_error_info error;
     const struct columba_store_new open = {
-        .path = path, .user = user, .device = name, .is_read_only = true, .secure = secure};
-    struct columba_store *store = store_secret_open(tool, &open, &error);
+        .path = path, .user = user, .device = name, .is_read_only = is_read_only, .secure = secure};
+    struct columba_store *store = store_secret_open(tool, &open, out_error);
+    free(path);
+    return store;
+}
+
+bool command_archive_store(struct tool *tool, struct columba_secure *secure, const char *device,
+                           const char *keys, struct columba_store **out_store)
+{
+    struct columba_error_info error;
+    struct columba_archive_status status = {.has_archive = false};
+    struct columba_store *store = store_beside_open(tool, secure, device, keys, true, &error);
+    bool is_good = store != NULL || error.code == COLUMBA_ERROR_NOT_FOUND;
+    columba_archive_status_get(store, &status);
+    columba_store_close(store);
+    store = NULL;
+    if (status.has_archive) {
+        store = store_beside_open(tool, secure, device, keys, false, &error);
+        is_good = store != NULL;
+    }
+    if (is_good) {
+        *out_store = store;
+    } else {
+        tool_say_error(tool, "opening the device store", &error);
+    }
+    return is_good;
+}
+
+struct columba_store *command_lending_store(struct tool *tool, struct columba_secure *secure,
+                                            const char *device, const char *keys)
+{
+    struct columba_error_info error;
+    struct columba_store *store = store_beside_open(tool, secure, device, keys, true, &error);
     if (!store && error.code != COLUMBA_ERROR_NOT_FOUND) {
         tool_say_error(tool, "going on without the device store", &error);
     }
-    free(path);
     return store;
 }

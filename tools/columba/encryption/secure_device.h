@@ -17,6 +17,11 @@ struct columba_secure *command_secure(struct tool *tool, const char *user, const
 struct columba_store *command_lending_store(struct tool *tool, struct columba_secure *secure,
                                             const char *device, const char *keys);
 
+/* The store beside these keys, if it has an archive that a link must pass on; else NULL. False: it
+ * does not open, which is said. */
+bool command_archive_store(struct tool *tool, struct columba_secure *secure, const char *device,
+                           const char *keys, struct columba_store **out_store);
+
 enum link_advice {
     ADVISE_LINKING,       /* how another device lets this one in */
     ADVISE_ANOTHER_DEVICE /* for what only a linked device does: how to act as one */

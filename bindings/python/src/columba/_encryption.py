@@ -31,10 +31,14 @@ class Encryption(Account):
             lib.columba_secure_verify(self._keys(), c_string(user), c_string(digits), self._call))
 
     @operation
-    async def link(self, device: str, digits: str) -> None:
-        """Admits another device of the user, by the digits from its person()."""
-        await self._finish(
-            lib.columba_secure_link(self._keys(), c_string(device), c_string(digits), self._call))
+    async def link(self, device: str, digits: str, *, without_archive: bool = False) -> None:
+        """Admits another device of the user, by the digits from its person().
+
+        It joins this device's archive by itself, and so gets the history, unless `without_archive`.
+        """
+        link = (lib.columba_secure_link_without_archive if without_archive
+                else lib.columba_secure_link)
+        await self._finish(link(self._keys(), c_string(device), c_string(digits), self._call))
 
     @operation
     async def unlink(self, device: str) -> None:
@@ -84,7 +88,7 @@ class Encryption(Account):
 
     @operation
     async def create_archive(self) -> str:
-        """Saves encrypted history to the nodes from now on, and returns its recovery key."""
+        """Saves encrypted history to the nodes from now on, and returns its recovery key once."""
         await self._finish(lib.columba_archive_create(self._store, self._call))
         await self._finish(lib.columba_archive_sync(self._store, self._call))
         key = ffi.new("char[]", lib.COLUMBA_RECOVERY_KEY_TEXT_BYTES)
@@ -94,7 +98,7 @@ class Encryption(Account):
 
     @operation
     async def forget_archive_key(self) -> None:
-        """Erases the recovery key from this device, which goes on saving."""
+        """Erases a recovery key that an earlier release has stored on this device."""
         await self._finish(lib.columba_archive_forget_key(self._store, self._call))
 
     @operation

@@ -19,9 +19,14 @@ extension Device {
         try await session.call("compare", ["conversation": conversation]).decode("result")
     }
 
-    /// Admits another device of the user, by the digits of its `person()`.
+    /// Admits another device of the user, by the digits of its `person()`. It joins this device's archive by itself.
     public func link(_ device: String, digits: String) async throws {
         try await session.call("link", ["device": device, "digits": digits])
+    }
+
+    /// As `link`, but that device gets no history, and saves nothing to the archive.
+    public func linkWithoutArchive(_ device: String, digits: String) async throws {
+        try await session.call("link", ["device": device, "digits": digits, "withoutArchive": true])
     }
 
     /// Removes one of the user's devices permanently.
@@ -34,16 +39,17 @@ extension Device {
         try await session.call("resetDevices")
     }
 
-    /// Saves the encrypted history on the nodes from now on, and returns its recovery key.
+    /// Saves the encrypted history on the nodes from now on, and returns its recovery key, which it does not keep.
     public func createArchive() async throws -> String {
         try await session.call("createArchive").decode("result", "recoveryKey")
     }
 
+    /// Returns, once, a key that `createArchive` could not return or that an earlier release has stored.
     public func archiveKey() async throws -> String {
         try await session.call("archiveKey").decode("result", "recoveryKey")
     }
 
-    /// Erases the recovery key from this device, which goes on saving. `archiveKey` fails afterwards.
+    /// Erases the key of `archiveKey` unread.
     public func forgetArchiveKey() async throws {
         try await session.call("forgetArchiveKey")
     }

@@ -19,7 +19,7 @@ public struct ArchiveStatus: Hashable, Decodable, Sendable {
     public let exists: Bool
     /// The recovery key restores everything that this device has, or is sent.
     public let isCurrent: Bool
-    /// The recovery key is on this device: see `Device.forgetArchiveKey()`.
+    /// `Device.archiveKey()` has yet to return the recovery key.
     public let keepsKey: Bool
     /// Until the recovery ends, this device keeps a key that reads as much as the recovery key.
     public let isRecovering: Bool

@@ -14,6 +14,7 @@ const FIELDS: Record<string, string[]> = {
   delete: ["number", "forMe"],
   react: ["number", "reaction"],
   markRead: ["conversation", "upTo"],
+  link: ["device", "digits", "withoutArchive"],
   updateConversation: ["conversation", "title", "avatar", "fields", "retentionSeconds", "maySend", "mayAdd", "history", "encryption"],
   report: ["number", "conversation", "user", "id", "evidence", "reason"],
   setStrangers: ["rule"],

@@ -42,8 +42,9 @@ export interface OfflineMethods {
   /** Reads what the device has stored. */
   list<Q extends Query>(query: Q, options?: CallOptions): Promise<PageOf<Q>>;
   status: BareCall<Status>;
+  /** Returns, once, a key that `createArchive` could not return or that an earlier release has stored. */
   archiveKey: BareCall<{ recoveryKey: string }>;
-  /** Erases the recovery key from this device, which goes on saving. `archiveKey` fails afterwards. */
+  /** Erases that key unread. */
   forgetArchiveKey: BareCall;
   /** Disconnects, for all tabs. Other calls fail until `resume`. */
   suspend: BareCall;
@@ -113,13 +114,13 @@ export interface OnlineMethods {
   verify: Call<{ user: string; digits?: string }>;
   /** Digits that are equal for members who see the same group, and the members who cannot read yet. */
   compare: Call<{ conversation: string }, { epoch: number; deviceCount: number; digits: string; waiting: string[] }>;
-  /** Adds another device of the user, by the digits of its `person()`. */
-  link: Call<{ device: string; digits: string }>;
+  /** Adds another device of the user, by the digits of its `person()`. It joins this device's archive by itself. */
+  link: Call<{ device: string; digits: string; withoutArchive?: boolean }>;
   /** Removes a device permanently. */
   unlink: Call<{ device: string }>;
   /** Makes this the user's only device, after the others were lost. Its first messages can wait a minute. */
   resetDevices: BareCall;
-  /** Starts saving the history on the nodes, encrypted under a new recovery key. */
+  /** Starts saving the history on the nodes, encrypted under a new recovery key, which the device does not keep. */
   createArchive: BareCall<{ recoveryKey: string }>;
   /** Waits until everything is saved. */
   syncArchive: BareCall;
@@ -140,12 +141,13 @@ export const METHODS: Record<keyof Methods, Repeat> = {
   block: "once", markRead: "once", createConversation: "once", updateConversation: "once", addMembers: "once",
   createOrJoinConversation: "once", createUnnamedConversation: "once",
   removeMembers: "once", setRole: "once", setPushToken: "once", verify: "once", link: "once", unlink: "once",
+  archiveKey: "once",
   resetDevices: "once", createArchive: "once", shareArchive: "once", joinArchive: "once", deleteArchive: "once",
   clear: "once", ban: "once", unban: "once", setProfile: "once", allowPlain: "once", leave: "once", pin: "once",
   unpin: "once", setContact: "once", setStrangers: "once", deleteFile: "once", report: "once",
 
   acknowledge: "repeatable", directName: "repeatable", list: "repeatable", status: "repeatable",
-  archiveKey: "repeatable", suspend: "repeatable", resume: "repeatable", networkChanged: "repeatable",
+  suspend: "repeatable", resume: "repeatable", networkChanged: "repeatable",
   connect: "repeatable", flush: "repeatable", members: "repeatable", typing: "repeatable", receipts: "repeatable",
   presence: "repeatable", devices: "repeatable", person: "repeatable", compare: "repeatable", syncArchive: "repeatable",
   bans: "repeatable", profiles: "repeatable", settings: "repeatable", contacts: "repeatable", files: "repeatable",

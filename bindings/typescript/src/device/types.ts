@@ -60,7 +60,7 @@ export interface Status {
     unsaved: number;
     /** The recovery key restores everything that this device has, or is sent. */
     current?: boolean;
-    /** The recovery key is on this device: see `forgetArchiveKey`. */
+    /** `archiveKey` has yet to return the recovery key. */
     keepsKey?: boolean;
     /** Until the recovery ends, this device keeps a key that reads as much as the recovery key. */
     recovering?: boolean;

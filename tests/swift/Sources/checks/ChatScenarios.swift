@@ -155,9 +155,8 @@ let chatScenarios: [(name: String, Scenario)] = [
     try await ivy.verify("hal", digits: phone.person("ivy").digits)
     try expect(await ivy.person("hal").isVerified)
     let key = try await phone.createArchive()
-    try expect(await phone.archiveKey(), is: key)
     try await phone.syncArchive()
-    try expect(await phone.status().archive.keepsKey)
+    try expect(await !phone.status().archive.keepsKey)
 
     let laptop = try await connected("hal", "laptop")
     try expect(await !laptop.person().isLinked)

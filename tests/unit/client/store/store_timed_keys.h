@@ -98,8 +98,19 @@ static inline void archive_begins(void)
 {
     ground.syncs = 0;
     ENDS(columba_archive_create(store, NULL), OK);
-    OK(columba_archive_key(store, key));
     assert_int_equal(ground.syncs, 1); /* the user is shown the key now */
+    OK(columba_archive_key(store, key));
+}
+
+static inline bool archive_has_key(const char *text)
+{
+    struct archive_keys keys;
+    assert_true(recovery_key_from_text(text, &keys.recovery));
+    archive_keys_derive(&keys);
+    database_begin(&store->database, DATABASE_READ);
+    const bool has = archive_file_is_ours(&store->database, &keys);
+    assert_int_equal(database_end(&store->database), COLUMBA_OK);
+    return has;
 }
 
 /* Ahead of the next run, so that all its writes are entries. */

@@ -60,7 +60,7 @@ static void an_entry_leads_no_text_into_another_conversation(void **state)
 static void a_key_that_was_shared_earlier_takes_no_newer_ones_place(void **state)
 {
     (void)state;
-    char key[COLUMBA_RECOVERY_KEY_TEXT_BYTES], kept[COLUMBA_RECOVERY_KEY_TEXT_BYTES];
+    char key[COLUMBA_RECOVERY_KEY_TEXT_BYTES];
     laptop_is_linked();
     store_open(&laptop);
     struct person stolen = device_of("alice", "tablet");
@@ -75,14 +75,30 @@ static void a_key_that_was_shared_earlier_takes_no_newer_ones_place(void **state
     ENDS(columba_archive_share(alice.store, "laptop", NULL), OK);
     ENDS(columba_secure_unlink(alice.secure, "tablet", NULL), OK);
     ENDS(columba_archive_create(laptop.store, NULL), OK);
-    assert_int_equal(columba_archive_key(laptop.store, key), COLUMBA_ERROR_OK);
     ENDS(columba_archive_join(laptop.store, NULL, NULL), IN_USE);
-    assert_int_equal(columba_archive_key(laptop.store, kept), COLUMBA_ERROR_OK);
-    assert_string_equal(kept, key);
+    /* It returns only the key of the archive that it has. */
+    assert_int_equal(columba_archive_key(laptop.store, key), COLUMBA_ERROR_OK);
     /* One of the same devices may: the user has chosen it. */
     ENDS(columba_archive_create(alice.store, NULL), OK);
     ENDS(columba_archive_share(alice.store, "laptop", NULL), OK);
     ENDS(columba_archive_join(laptop.store, NULL, NULL), OK);
+}
+
+static void an_archive_whose_key_nobody_has_read_is_no_backup(void **state)
+{
+    (void)state;
+    char key[COLUMBA_RECOVERY_KEY_TEXT_BYTES];
+    struct columba_archive_status status;
+    ENDS(columba_archive_create(alice.store, NULL), OK);
+    columba_archive_status_get(alice.store, &status);
+    assert_true(status.keeps_key);
+    alice_closes();
+    store_open(&alice);
+    ENDS(columba_archive_sync(alice.store, NULL), OK);
+    assert_int_equal(columba_archive_key(alice.store, key), COLUMBA_ERROR_NOT_FOUND);
+    columba_archive_status_get(alice.store, &status);
+    assert_false(status.keeps_key || status.is_current);
+    assert_int_equal(status.error.code, COLUMBA_ERROR_NOT_FOUND);
 }
 
 int main(void)
@@ -90,6 +106,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(an_entry_leads_no_text_into_another_conversation),
         TEST(a_key_that_was_shared_earlier_takes_no_newer_ones_place),
+        TEST(an_archive_whose_key_nobody_has_read_is_no_backup),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -223,8 +223,8 @@ static void a_linked_device_is_given_the_key_which_outlasts_its_removal(void **s
     ENDS(columba_archive_share(alice.store, "laptop", NULL), NOT_FOUND);
     struct columba_future *own = columba_secure_person(laptop.secure, NULL, NULL);
     columba_future_wait(own);
-    ENDS(columba_secure_link(alice.secure, "laptop", columba_future_secure_person(own)->digits,
-                             NULL),
+    ENDS(columba_secure_link_without_archive(alice.secure, "laptop",
+                                             columba_future_secure_person(own)->digits, NULL),
          OK);
     columba_future_destroy(own);
     ENDS(columba_archive_join(laptop.store, NULL, NULL), NOT_FOUND);

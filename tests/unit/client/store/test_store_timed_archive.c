@@ -381,8 +381,7 @@ static void another_archive_of_the_same_devices_takes_no_archives_place(void **s
     alice_says("one");
     ENDS(columba_archive_join(store, earlier, NULL), OK);
     ENDS(columba_archive_delete(store, earlier, NULL), OK);
-    OK(columba_archive_key(store, kept));
-    assert_string_equal(kept, key);
+    assert_true(archive_has_key(key));
     ground.syncs = 0;
     ENDS(columba_archive_delete(store, NULL, NULL), OK);
     assert_int_equal(ground.syncs, 1);
@@ -398,7 +397,7 @@ static void another_archive_of_the_same_devices_takes_no_archives_place(void **s
 static void a_key_counts_as_a_whole_and_a_later_one_replaces_it(void **state)
 {
     (void)state;
-    char text[sizeof(key)], kept[sizeof(key)];
+    char text[sizeof(key)];
     struct recovery_key forged;
     archive_begins();
     assert_true(recovery_key_from_text(key, &forged));
@@ -408,8 +407,7 @@ static void a_key_counts_as_a_whole_and_a_later_one_replaces_it(void **state)
         recovery_key_to_text(&forged, text);
         row_saves(&forged, slice_of("", 1), slice_of_text("1"));
         ENDS(columba_archive_join(store, text, NULL), OK);
-        OK(columba_archive_key(store, kept));
-        assert_string_equal(kept, is_later ? text : key);
+        assert_true(archive_has_key(is_later ? text : key));
     }
 }
 
@@ -609,7 +607,7 @@ static struct columba_secure *laptop_link(void)
     struct columba_future *person = columba_secure_person(laptop, NULL, NULL);
     settle();
     const char *digits = columba_future_secure_person(person)->digits;
-    ENDS(columba_secure_link(world.open.secure, "laptop", digits, NULL), OK);
+    ENDS(columba_secure_link_without_archive(world.open.secure, "laptop", digits, NULL), OK);
     columba_future_destroy(person);
     return laptop;
 }
@@ -762,7 +760,9 @@ static void a_call_without_memory_says_so_and_can_be_repeated(void **state)
     laptop_saves("yard", "one");
     ENDS(columba_archive_join(store, key, NULL), OK);
     for (unsigned nth = 1; ground.allocations_left == 0; nth++) {
-        archive_begins();
+        /* Not archive_begins, which would count a checkpoint's syncs sooner or later. */
+        ENDS(columba_archive_create(store, NULL), OK);
+        OK(columba_archive_key(store, key));
         snapshots_are_written();
         asked(MESSAGE_WIDE_WRITE);
         ground.allocations_left = nth;

@@ -39,7 +39,8 @@ static void an_archives_call_fails_with_any_of_its_transactions_and_keeps_its_le
             ground.is_spared = false;
         }
         assert_int_equal(columba_archive_key(store, key),
-                         number < 3 ? COLUMBA_ERROR_OK : COLUMBA_ERROR_NOT_FOUND);
+                         number == 0 ? COLUMBA_ERROR_OK : COLUMBA_ERROR_NOT_FOUND);
+        assert_int_equal(archive_now().has_archive, number < 3);
         assert_int_equal(world.last[MESSAGE_WIDE_WRITE].wide_write.consistency,
                          COLUMBA_CONSISTENCY_ALL);
         assert_true(number < 2 ||
@@ -436,7 +437,7 @@ static void no_call_leaves_its_secrets_on_the_stack(void **state)
     columba_future_destroy(kept.future);
     columba_options_destroy(kept.options);
 
-    archive_begins();
+    ENDS(columba_archive_create(store, NULL), OK);
     runs_on_the_stack(ARCHIVE_KEY);
     assert_true(recovery_key_from_text(key, &recovery));
     IS_WIPED(&recovery, sizeof(recovery));

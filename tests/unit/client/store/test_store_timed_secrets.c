@@ -164,8 +164,7 @@ static void a_shared_key_takes_the_place_of_an_equal_one_if_its_archive_is_there
     ENDS(columba_archive_share(store, "phone", NULL), OK);
     archive_begins();
     ENDS(columba_archive_join(store, NULL, NULL), OK);
-    OK(columba_archive_key(store, key));
-    assert_string_equal(key, shared);
+    assert_true(archive_has_key(shared));
     ENDS(columba_archive_delete(store, NULL, NULL), OK);
     ENDS(columba_archive_join(store, NULL, NULL), WRONG_KEY);
     assert_false(archive_now().has_archive);

@@ -485,8 +485,12 @@ class Device private constructor(options: DeviceOptions, deviceName: String?, fi
 
     suspend fun compare(conversation: String): Group = call("compare", "conversation" to conversation).decode()
 
-    /** Admits another device of the user, by the digits of its [person]. */
+    /** Admits another device of the user, by the digits of its [person]. It joins this device's archive by itself. */
     suspend fun link(device: String, digits: String) = perform("link", "device" to device, "digits" to digits)
+
+    /** As [link], but that device gets no history, and saves nothing to the archive. */
+    suspend fun linkWithoutArchive(device: String, digits: String) =
+        perform("link", "device" to device, "digits" to digits, "withoutArchive" to true)
 
     /** Removes one of the user's devices permanently. */
     suspend fun unlink(device: String) = perform("unlink", "device" to device)
@@ -494,12 +498,13 @@ class Device private constructor(options: DeviceOptions, deviceName: String?, fi
     /** Makes this the user's only device, after the others were lost. Contacts are notified. */
     suspend fun resetDevices() = perform("resetDevices")
 
-    /** Saves the encrypted history on the nodes from now on, and returns its recovery key. */
+    /** Saves the encrypted history on the nodes from now on, and returns its recovery key, which it does not keep. */
     suspend fun createArchive(): String = call("createArchive").field("recoveryKey")
 
+    /** Returns, once, a key that [createArchive] could not return or that an earlier release has stored. */
     suspend fun archiveKey(): String = call("archiveKey").field("recoveryKey")
 
-    /** Erases the recovery key from this device, which goes on saving. [archiveKey] fails afterwards. */
+    /** Erases the key of [archiveKey] unread. */
     suspend fun forgetArchiveKey() = perform("forgetArchiveKey")
 
     /** Waits until all history is saved. */

@@ -219,6 +219,8 @@ class FutureDevice(val device: Device) : AutoCloseable by device {
 
     fun link(name: String, digits: String) = start { device.link(name, digits) }
 
+    fun linkWithoutArchive(name: String, digits: String) = start { device.linkWithoutArchive(name, digits) }
+
     fun unlink(name: String) = start { device.unlink(name) }
 
     fun resetDevices() = start { device.resetDevices() }

@@ -74,7 +74,7 @@ data class ArchiveStatus(
     val error: Failure? = null,
     /** The recovery key restores everything that this device has, or is sent. */
     val current: Boolean = false,
-    /** The recovery key is on this device: see [Device.forgetArchiveKey]. */
+    /** [Device.archiveKey] has yet to return the recovery key. */
     val keepsKey: Boolean = false,
     /** Until the recovery ends, this device keeps a key that reads as much as the recovery key. */
     val recovering: Boolean = false,
