@@ -9,12 +9,15 @@
  */
 #define DEVICE_KEYS_USER_COLUMN "user"
 #define DEVICE_KEYS_SECRET_COLUMN "secret"
+/* In the row of the suspension. Nothing removes it. */
+#define DEVICE_KEYS_ERASED_COLUMN "erased"
+#define USER_ERASED_TEXT "this user was erased, and the name cannot be used again"
 /* The row key of a pin: the public key and a zero, so that it sorts before the key's bindings. */
 #define DEVICE_KEYS_PIN_BYTES 33U
 /* Each login replaces the pin, so it must outlast the certificates of every gateway. */
 #define DEVICE_KEYS_PIN_TTL_MS (UINT64_C(25) * 3600 * 1000)
 
-/* The key of the row that says that the user is suspended. It sorts before all others. */
+/* The key of the row that says that the user is suspended or erased. It sorts first. */
 static inline struct slice device_keys_suspension(void)
 {
     return slice_of("", 1);
@@ -36,7 +39,8 @@ static inline struct slice device_keys_recent_names(void)
 static inline bool device_keys_resembles(struct slice key, struct slice column)
 {
     if (slice_equal(key, device_keys_suspension())) {
-        return slice_equal(column, slice_of_text("suspended"));
+        return slice_equal(column, slice_of_text("suspended")) ||
+               slice_equal(column, slice_of_text(DEVICE_KEYS_ERASED_COLUMN));
     }
     if (key.size == ID_BYTES) {
         return slice_equal(column, slice_of_text(DEVICE_KEYS_SECRET_COLUMN));

@@ -72,9 +72,10 @@ class Model(FileCase):
         return done
 
     def ledger(self, user: User) -> dict[bytes, int]:
-        # An erasure unlinks the user's devices, so a new one asks.
-        asker = user if user in self.users else User(user.name, did=unique("device"))
-        files = asker.call("ListFiles").get("files", [])
+        if user not in self.users:  # erased, so only a backend can ask
+            files = json.loads(run("columba", "--format", "json", "files", "list", user.name))
+            return {uuid.UUID(file["id"]).bytes: file["quota_bytes"] for file in files["files"]}
+        files = user.call("ListFiles").get("files", [])
         return {uuid.UUID(file["id"]).bytes: int(file["quotaBytes"]) for file in files}
 
     # ---- steps ----

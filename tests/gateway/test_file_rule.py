@@ -397,6 +397,8 @@ class Export(RuleCase):
             self.ben.call("Delete", url=self.url, **copy)
             self.assertEqual([key for key in bucket.objects if f"/{folder}/" in f"/{key}"], [])
             run("columbactl", *target, "erase", "user", self.ann.name, "--messages", "--yes")
-            # The erasure has unlinked her phone.
-            self.assertEqual(self.listed(User(self.ann.name, did="new")), [])
+            self.assertEqual(run("columba", *target, "files", "list", self.ann.name), "")
+            again = User(self.ann.name, did="new")
+            self.assertEqual(again.ask("ListFiles", url=self.url).status, 403)
+            self.assertEqual(self.request(again, data, url=self.url).status, 403)
             self.assertIsNone(Device(self.ben, self.url).read(attachment))

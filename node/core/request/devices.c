@@ -15,6 +15,7 @@
 #include "node/core/request/begin.h"
 #include "node/core/request/table.h"
 #include "node/core/state.h"
+#include "proto/device_keys.h"
 
 /* Unlinked devices keep their rows, so the linked ones may be on any page. */
 struct listing {
@@ -26,6 +27,7 @@ struct listing {
     struct id caller;
     struct id watcher; /* the user who asks for another's presence; zero: none */
     bool caller_is_unlinked;
+    bool user_is_erased;
     uint64_t unlinked_ms; /* the latest */
     enum message_type answer;
     uint32_t capacity;
@@ -41,6 +43,7 @@ static bool device_take(const struct core *core, struct op *op, const struct pac
     if (!device_row_show(packed, &row)) {
         return true;
     }
+    listing->user_is_erased |= row_marks_erased_user(row.device.bytes, packed->row);
     if (row.unlinked_ms > listing->unlinked_ms) {
         listing->unlinked_ms = row.unlinked_ms;
     }
@@ -164,6 +167,8 @@ static void page_read(struct core *core, struct op *op)
         op_refuse(core, op, ERR_NO_MEMORY, NULL);
     } else if (listing->caller_is_unlinked) {
         op_refuse(core, op, ERR_UNLINKED, NULL);
+    } else if (!id_is_zero(&listing->caller) && listing->user_is_erased) {
+        op_refuse(core, op, ERR_NOT_ALLOWED, USER_ERASED_TEXT);
     } else if (!id_is_zero(&listing->caller) && suspension_is_set(read_first_row(op))) {
         op_refuse(core, op, ERR_SUSPENDED, NULL);
     } else if (op->read->more &&

@@ -63,6 +63,7 @@ static bool delegated_task_init(const struct access *access, const struct access
         .step = ACCESS_DEVICE,
         .after_check = unlinks ? ACCESS_LIST : ACCESS_DONE,
         .delegation = *as,
+        .is_session = request->type == MESSAGE_SYNC,
         .is_own_session =
             request->type == MESSAGE_SYNC && id_equal(&request->sync.device, &as->device),
         .user = as->user,
@@ -115,6 +116,7 @@ bool access_task_init(const struct access *access, const struct access_caller *c
     }
     *out_task = (struct access_task){.step = is_user ? ACCESS_CHECK : step,
                                      .after_check = step,
+                                     .is_session = request->type == MESSAGE_SYNC,
                                      .user = user,
                                      .device = device,
                                      .issued_ms = caller->certificate->issued_ms,
@@ -336,6 +338,24 @@ static bool shows_suspension(const struct message_wide_page *page)
     return page->row_count > 0 && slice_equal(page->rows[0].key, device_keys_suspension());
 }
 
+static bool shows_erasure(const struct access_task *task, const struct message *answer)
+{
+    if (task->step == ACCESS_DEVICE || task->step == ACCESS_PINNED) {
+        return answer->type == MESSAGE_STATUS && answer->status.error == ERR_NOT_ALLOWED;
+    }
+    if (task->step != ACCESS_CHECK || answer->type != MESSAGE_WIDE_PAGE ||
+        !shows_suspension(&answer->wide_page)) {
+        return false;
+    }
+    struct reader columns = reader_of(answer->wide_page.rows[0].columns);
+    struct wide_column column;
+    bool is_erased = false;
+    while (wide_column_next(&columns, &column)) {
+        is_erased |= slice_equal(column.name, slice_of_text(DEVICE_KEYS_ERASED_COLUMN));
+    }
+    return is_erased;
+}
+
 static enum columba_error pinned_checked(struct access *access, struct access_task *task,
                                          enum columba_error error, uint64_t now_ms)
 {
@@ -453,6 +473,9 @@ enum columba_error access_answered(struct access *access, struct access_task *ta
     if (task->step == ACCESS_BIND) { /* a device is served while nothing can be written */
         bound_note(access, task, error == COLUMBA_OK ? UINT64_MAX : now_ms + ACCESS_LEASE_MS);
         return COLUMBA_OK;
+    }
+    if (shows_erasure(task, answer)) { /* a device stops and removes its copy after UNLINKED */
+        return task->is_session ? ERR_UNLINKED : ERR_NOT_ALLOWED;
     }
     if (task->step == ACCESS_PINNED) {
         return pinned_checked(access, task, error, now_ms);

@@ -9,7 +9,7 @@
  *     KEY 0          a gateway has certified the key for one device, the value. This pin expires
  *                    after the certificate, so short-lived keys leave nothing to bar
  *     DEVICE         the hash of the device's secret, for gateways (client/calls/call_login.c)
- *     0              the user is suspended (node/core/request/suspend.c)
+ *     0              the user is suspended (node/core/request/suspend.c) or erased
  *     0 0            the fence: a device was unlinked whose key is not known, the value. Any key
  *                    that was issued before this row was written, and is not bound, may be that one
  *
@@ -28,8 +28,9 @@
  *     SPARE   if SCAN has found no key of the device: binds the caller's key, to device zero,
  *     FENCE   and writes the fence
  *
- * The first three also find a suspension. That is not cached, so lifting it holds at once. A check
- * needs a quorum of the user's replicas. Without one, the request fails with the check's error.
+ * The first three also find a suspension or an erasure. Neither is cached, so lifting a suspension
+ * holds at once. A check needs a quorum of the user's replicas. Without one, the request fails with
+ * the check's error.
  *
  * An unlink spares the caller's own key, and a key that is the only one of another linked device:
  * several devices may share one identity.
@@ -78,7 +79,8 @@ struct access_task {
     enum access_step after_check;
     enum consistency level;
     struct delegation delegation;
-    bool is_own_session; /* the request is a SYNC of the delegation's device */
+    bool is_session;     /* the request is a SYNC */
+    bool is_own_session; /* of the delegation's device */
     struct id user;
     struct id device;
     struct id pinned;

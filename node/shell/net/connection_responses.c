@@ -4,6 +4,7 @@
 #include "node/shell/net/traced.h"
 #include "node/shell/node.h"
 #include "node/shell/report/full_disks.h"
+#include "proto/device_keys.h"
 
 /* The last words on a connection. */
 void connection_refuse(struct connection *connection, uint64_t asked_id, enum columba_error error,
@@ -70,6 +71,19 @@ static void resume_soon(struct connection *connection)
     list_append(&connection->node->connections.resumable, &connection->resumable);
 }
 
+/* `answer` is the core's, in which access_answered has found `error`. */
+static struct message check_failure(enum columba_error error, const struct message *answer)
+{
+    if (error == ERR_UNTRUSTED) {
+        return status_of(error, "this device was unlinked: log in as a new device");
+    }
+    if (answer->type == MESSAGE_STATUS && answer->status.error == error) {
+        return *answer;
+    }
+    const bool is_erased = error == ERR_NOT_ALLOWED || error == ERR_UNLINKED;
+    return status_of(error, is_erased ? USER_ERASED_TEXT : "");
+}
+
 /* The core is in the middle of a step, so the next question waits for the end of the turn. */
 static void held_answered(struct connection *connection, struct held *held,
                           const struct message *answer)
@@ -78,11 +92,7 @@ static void held_answered(struct connection *connection, struct held *held,
     const enum columba_error error =
         access_answered(&connection->access, &held->task, answer, node_now_ms(node));
     if (error != COLUMBA_OK) {
-        const struct message status =
-            error == ERR_UNTRUSTED
-                ? status_of(error, "this device was unlinked: log in as a new device")
-            : answer->type == MESSAGE_STATUS ? *answer
-                                             : status_of(error, "");
+        const struct message status = check_failure(error, answer);
         if (audit_is_denial(status.status.error)) {
             audit_refusal(node, &connection->stream,
                           message_type_name((enum message_type)held->frame.type),

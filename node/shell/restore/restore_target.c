@@ -61,12 +61,6 @@ void restore_target_write(struct restore_target *target, struct slice key, struc
     }
 }
 
-void restore_target_erase(struct restore_target *target, const struct row_key *row)
-{
-    const struct key_bytes key = row_key_encode(row);
-    restore_target_write(target, key_slice(&key), row_erased());
-}
-
 static bool row_restore(void *context, struct slice key, struct slice row)
 {
     struct restore_target *target = context;
@@ -91,12 +85,11 @@ void restore_target_mark_erasures(struct restore_target *target)
     /* Tombstones in its range would keep the last table out of the last level. */
     target->engine->table->batch_ingest_end(target->batch);
     for (size_t i = 0; i < target->erasures->count; i++) {
-        struct row_key keys[ERASURE_MARKS_MAX];
-        const size_t count = erasure_marks(&target->erasures->all[i], keys);
-        unmarked += count > 0 && !placement_is_used(topology, keys[0].token);
-        for (size_t mark = 0; mark < count && placement_is_used(topology, keys[mark].token);
-             mark++) {
-            restore_target_erase(target, &keys[mark]);
+        struct small_row marks[ERASURE_MARKS_MAX];
+        const size_t count = erasure_marks(&target->erasures->all[i], marks);
+        unmarked += !placement_is_used(topology, bytes_get_u64_be(marks[0].key.bytes));
+        for (size_t k = 0; k < count; k++) {
+            restore_target_write(target, key_slice(&marks[k].key), small_row_slice(&marks[k]));
         }
     }
     if (unmarked > 0) {

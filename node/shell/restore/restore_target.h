@@ -43,9 +43,8 @@ enum columba_error restore_target_merge(struct restore_target *target,
 void restore_target_mark_erasures(struct restore_target *target);
 /* Into the store itself, so that the node never serves without them. */
 void restore_target_repeat_bars(struct restore_target *target);
-/* These two write only if this node is one of the row's replicas. The second writes a tombstone. */
+/* Writes only if this node is one of the row's replicas. */
 void restore_target_write(struct restore_target *target, struct slice key, struct slice row);
-void restore_target_erase(struct restore_target *target, const struct row_key *row);
 /* A row of the local space. */
 void restore_target_put(struct restore_target *target, struct slice key, struct slice value);
 

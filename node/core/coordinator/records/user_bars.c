@@ -1,6 +1,7 @@
 #include "node/core/coordinator/records/user_bars.h"
 
 #include "base/assert.h"
+#include "node/core/machine/suspension.h"
 #include "node/store/row/row.h"
 #include "proto/device_keys.h"
 #include "ring/token.h"
@@ -33,6 +34,15 @@ bool bar_companion_make(struct slice key, struct slice row, struct small_row *ou
     struct row_key decoded;
     if (row_key_table(key) != TABLE_POSITION || !row_key_decode(key, &decoded)) {
         return false;
+    }
+    if (row_marks_erased_user(decoded.clustering, row)) {
+        const uint8_t mark = WIDE_IS_SET;
+        out_companion->key = key_make(&decoded.partition, device_keys_suspension());
+        cell_set(out_companion, &(struct cell){.column = COLUMN_WIDE_LAST,
+                                               .subkey = slice_of_text(DEVICE_KEYS_ERASED_COLUMN),
+                                               .timestamp = 1,
+                                               .value = slice_of(&mark, 1)});
+        return true;
     }
     if (row_find(row, COLUMN_POSITION_SUSPENDED, &cell)) {
         const uint8_t mark = cell.value.data[0] != 0 ? WIDE_IS_SET : WIDE_IS_REMOVED;

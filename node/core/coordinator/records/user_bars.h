@@ -27,8 +27,8 @@ static inline struct slice small_row_slice(const struct small_row *row)
     return slice_of(row->bytes, row->size);
 }
 
-/* The second row that goes with a POSITION row: a suspension's copy among the user's keys, or the
- * removal of an unlinked device's push token. False: there is none. */
+/* The second row that goes with a POSITION row: the copy of a suspension or an erasure among the
+ * user's keys, or the removal of an unlinked device's push token. False: there is none. */
 bool bar_companion_make(struct slice key, struct slice row, struct small_row *out_companion);
 
 /* Whether an unlink has written this row among a user's keys. */

@@ -91,31 +91,46 @@ void sync_gap_find(const struct core *core, struct session *session)
     }
 }
 
-/* Is the user suspended? Leaves the reader in front of the device's row. */
-static bool suspension_take(struct packed_reader *rows, const struct id *device)
+/* Why the user may have no session; COLUMBA_OK: they may. An erasure counts as the unlinking of
+ * every device, so that a device stops and removes its copy. */
+static enum columba_error user_refusal(struct slice rows)
 {
-    struct packed_reader ahead = *rows;
-    struct packed_row first;
-    if (!packed_reader_next(&ahead, &first) || !suspension_has_clustering(first.clustering.data)) {
-        return false;
+    struct packed_reader reader;
+    struct packed_row row;
+    enum columba_error error = COLUMBA_OK;
+    packed_reader_init(&reader, rows);
+    while (packed_reader_next(&reader, &row)) {
+        if (row_marks_erased_user(row.clustering.data, row.row)) {
+            return ERR_UNLINKED;
+        }
+        if (suspension_has_clustering(row.clustering.data) && suspension_is_set(row.row)) {
+            error = ERR_SUSPENDED;
+        }
     }
-    *rows = id_is_zero(device) ? *rows : ahead;
-    return suspension_is_set(first.row);
+    return error;
+}
+
+static bool device_find(struct slice rows, const struct id *device, struct device_row *out_row)
+{
+    struct packed_reader reader;
+    struct packed_row row;
+    packed_reader_init(&reader, rows);
+    while (packed_reader_next(&reader, &row)) {
+        if (slice_equal(row.clustering, slice_of(device->bytes, ID_BYTES))) {
+            return device_row_show(&row, out_row);
+        }
+    }
+    return false;
 }
 
 static void device_read(struct core *core, struct op *op)
 {
     struct sync *sync = op->request;
     struct session *session = sync_session(core, op); /* what a later question knows stays */
-    struct packed_reader reader;
-    struct packed_row packed;
     struct device_row row = {.seen_ms = 0};
     if (op->status.error == COLUMBA_OK && session != NULL) {
-        packed_reader_init(&reader, op->read->packed);
-        if (suspension_take(&reader, &sync->device)) {
-            op->status.error = ERR_SUSPENDED;
-        }
-        bool is_there = packed_reader_next(&reader, &packed) && device_row_show(&packed, &row);
+        op->status.error = user_refusal(op->read->packed);
+        bool is_there = device_find(op->read->packed, &sync->device, &row);
         bool is_linked = is_there && device_is_linked(&row);
         if (row.unlinked_ms != 0) {
             op->status = (struct message_status){.error = ERR_UNLINKED};
@@ -136,9 +151,10 @@ static void device_read(struct core *core, struct op *op)
 static void device_ask(struct core *core, struct op *op)
 {
     const struct sync *sync = op->request;
-    uint8_t keys[2][1 + ID_BYTES] = {{ID_BYTES}, {ID_BYTES}}; /* the suspension's is zero */
-    const uint32_t key_count = id_is_zero(&sync->device) ? 1 : 2;
-    memcpy(keys[1] + 1, sync->device.bytes, ID_BYTES);
+    uint8_t keys[3][1 + ID_BYTES] = {{ID_BYTES}, {ID_BYTES}, {ID_BYTES}}; /* a suspension: zero */
+    const uint32_t key_count = id_compare(&sync->device, &erased_user_device) > 0 ? 3 : 2;
+    memcpy(keys[1] + 1, erased_user_device.bytes, ID_BYTES);
+    memcpy(keys[2] + 1, sync->device.bytes, ID_BYTES);
     struct message_read query = {.table = TABLE_POSITION,
                                  .keys = slice_of(keys, key_count * sizeof(keys[0])),
                                  .limit_rows = key_count,

@@ -6,11 +6,12 @@
 #include "node/core/coordinator/read/read.h"
 #include "node/core/coordinator/write.h"
 #include "node/core/machine/answer.h"
+#include "node/core/machine/suspension.h"
 #include "node/core/state.h"
 #include "node/store/row/erased.h"
 
-/* A packed tombstone with its key. */
-#define MARK_BYTES ((size_t)48)
+/* A packed mark with its key. */
+#define MARK_BYTES ((size_t)64)
 #define MARKS_PER_READ (READ_KEYS_MAX_BYTES / (1 + ID_BYTES))
 _Static_assert(MARKS_PER_READ <= PAGE_MAX_ROWS, "one page holds all marks of a read");
 
@@ -41,37 +42,56 @@ static struct row_key key_of(struct id subject, uint8_t scope)
     return key;
 }
 
-static struct row_key name_key_of(const struct id *user)
+static struct row_key name_key_of(const struct id *user, enum table table, const struct id *row)
 {
     struct row_key key = {.token = token_of_partition(PARTITION_USER, user),
                           .partition = *user,
-                          .table = TABLE_CONTACT,
+                          .table = (uint8_t)table,
                           .clustering_size = ID_BYTES};
-    memcpy(key.clustering, user->bytes, ID_BYTES);
+    memcpy(key.clustering, row->bytes, ID_BYTES);
     return key;
 }
 
 bool erasure_mark_is_of_name(const struct row_key *key)
 {
+    if (key->table == TABLE_POSITION) {
+        return memcmp(key->clustering, erased_user_device.bytes, ID_BYTES) == 0;
+    }
     return key->table == TABLE_CONTACT &&
            memcmp(key->clustering, key->partition.bytes, ID_BYTES) == 0;
 }
 
-size_t erasure_marks(const struct erasure *erasure, struct row_key out_keys[ERASURE_MARKS_MAX])
+static struct small_row tombstone_at(struct row_key key)
 {
+    struct small_row mark = {.key = row_key_encode(&key), .size = (uint8_t)row_erased().size};
+    memcpy(mark.bytes, row_erased().data, mark.size);
+    return mark;
+}
+
+size_t erasure_marks(const struct erasure *erasure, struct small_row out_marks[ERASURE_MARKS_MAX])
+{
+    const struct id *subject = &erasure->subject;
     size_t count = 0;
     if (erasure->scope == ERASE_USER_AND_MESSAGES) {
-        out_keys[count++] = key_of(erasure->subject, ERASE_USER);
+        out_marks[count++] = tombstone_at(key_of(*subject, ERASE_USER));
     }
-    out_keys[count++] = key_of(erasure->subject, erasure->scope);
-    if (erasure->scope != ERASE_CONVERSATION) {
-        out_keys[count++] = name_key_of(&erasure->subject);
+    out_marks[count++] = tombstone_at(key_of(*subject, erasure->scope));
+    if (erasure->scope == ERASE_CONVERSATION) {
+        return count;
     }
-    return count;
+    const struct small_row device =
+        tombstone_at(name_key_of(subject, TABLE_POSITION, &erased_user_device));
+    out_marks[count++] = device;
+    out_marks[count++] = tombstone_at(name_key_of(subject, TABLE_CONTACT, subject));
+    COLUMBA_ASSERT(count < ERASURE_MARKS_MAX);
+    const bool has_copy =
+        bar_companion_make(key_slice(&device.key), row_erased(), &out_marks[count]);
+    COLUMBA_ASSERT(has_copy);
+    return count + 1;
 }
 
 struct marking {
-    struct row_key keys[ERASURE_MARKS_MAX];
+    struct small_row marks[ERASURE_MARKS_MAX];
     size_t count;
     size_t written;
     void *request; /* the caller's op->request */
@@ -90,19 +110,23 @@ static void marks_continue(struct core *core, struct op *op)
         marking->next(core, op);
         return;
     }
-    const struct id *id = &marking->keys[marking->written].partition;
+    const struct id id = row_key_partition(key_slice(&marking->marks[marking->written].key));
+    struct row_key key = {};
     struct writer packed = writer_of(buffer, ERASURE_MARKS_MAX * MARK_BYTES);
-    for (; marking->written < marking->count &&
-           id_equal(&marking->keys[marking->written].partition, id);
-         marking->written++) {
-        const struct row_key *key = &marking->keys[marking->written];
-        const struct packed_row row = {key->table, slice_of(key->clustering, ID_BYTES),
-                                       row_erased()};
+    for (; marking->written < marking->count; marking->written++) {
+        const struct small_row *mark = &marking->marks[marking->written];
+        const struct id own = row_key_partition(key_slice(&mark->key));
+        if (!id_equal(&own, &id) || !row_key_decode(key_slice(&mark->key), &key)) {
+            break;
+        }
+        const struct packed_row row = {key.table, slice_of(key.clustering, key.clustering_size),
+                                       small_row_slice(mark)};
         packed_row_write(&packed, &row);
     }
-    COLUMBA_ASSERT(!packed.failed);
+    COLUMBA_ASSERT(!packed.failed && writer_done(&packed).size > 0);
     const struct message_write write = {.packed = writer_done(&packed), .is_repair = true};
-    const struct partition partition = partition_user(&core->cluster, id);
+    const struct partition partition = partition_of(
+        &core->cluster, key.table == TABLE_WIDE ? PARTITION_WIDE : PARTITION_USER, &id);
     write_start(core, op, &partition, &write, CONSISTENCY_QUORUM, marks_continue);
 }
 
@@ -116,7 +140,7 @@ void erasure_marks_write(struct core *core, struct op *op, const struct erasure 
         return;
     }
     *marking = (struct marking){.request = op->request, .next = next};
-    marking->count = erasure_marks(erasure, marking->keys);
+    marking->count = erasure_marks(erasure, marking->marks);
     op->request = marking;
     op->status.error = COLUMBA_OK;
     marks_continue(core, op);

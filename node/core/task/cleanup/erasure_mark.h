@@ -6,21 +6,25 @@
  * subjects. They are tombstones of devices, of a user that no valid name denotes: every release
  * that can erase stores, repairs and backs them up, and no listing or export shows them.
  *
- * An erased user has one more mark, so that nobody takes the name and loses it to a late erasure:
- * a tombstone on the rule for strangers (members/contact.h). It is in the user's own partition,
- * which everybody who adds the user to a conversation reads.
+ * An erased user's name has more marks, so that nobody uses it and loses data to a late erasure.
+ * Each is where a check already reads, so it costs no further read:
+ *
+ *   a tombstone on the rule for strangers (members/contact.h)   additions to conversations
+ *   a tombstone among the devices (machine/suspension.h)        sessions, delegated requests
+ *   a column among the user's keys (proto/device_keys.h)        connections with an identity
  */
 #ifndef COLUMBA_NODE_CORE_TASK_ERASURE_MARK_H
 #define COLUMBA_NODE_CORE_TASK_ERASURE_MARK_H
 
+#include "node/core/coordinator/records/user_bars.h"
 #include "node/core/machine/op.h"
 #include "node/core/task/cleanup/erasure.h"
 
 /* Erasing a user with their messages also leaves the mark of ERASE_USER. */
-#define ERASURE_MARKS_MAX 3u
+#define ERASURE_MARKS_MAX 5u
 
-/* Returns how many marks the erasure leaves. Each row is row_erased(). */
-size_t erasure_marks(const struct erasure *erasure, struct row_key out_keys[ERASURE_MARKS_MAX]);
+/* Returns how many marks the erasure leaves. Those of one partition are adjacent and ascend. */
+size_t erasure_marks(const struct erasure *erasure, struct small_row out_marks[ERASURE_MARKS_MAX]);
 bool erasure_mark_is_of_name(const struct row_key *key);
 /* At QUORUM. `next` is called with op->status. */
 void erasure_marks_write(struct core *core, struct op *op, const struct erasure *erasure,

@@ -7,6 +7,7 @@
 #include "node/shell/net/access.h"
 #include "node/shell/os/tree.h"
 #include "proto/act.h"
+#include "proto/codec.h"
 #include "proto/content.h"
 #include "proto/request.h"
 #include "proto/sharing.h"
@@ -315,6 +316,65 @@ static void unlinking_a_device_without_a_known_key_bars_the_unbound_keys(void **
     assert_int_equal(error_for(&later, read), COLUMBA_OK);
 }
 
+static enum columba_error error_on_behalf(const struct delegation *as, struct message request)
+{
+    struct shell_client client;
+    struct codec_encoding encoding;
+    struct message answer;
+    uint64_t id;
+    const struct identity app = trust_somebody(&signer, CERTIFICATE_SERVICE, "app", 0);
+    assert_true(connect_as(&client, &app));
+    assert_int_equal(greet(&client, ROLE_CLIENT, 0).type, MESSAGE_WELCOME);
+    assert_int_equal(codec_prepare(&request, &encoding), COLUMBA_OK);
+    codec_encode(&encoding, 1, 0, client.bytes);
+    delegation_wrap(client.bytes, as);
+    shell_client_write(&client, client.bytes,
+                       FRAME_HEADER_BYTES + encoding.payload_bytes + DELEGATION_BYTES);
+    assert_true(shell_client_receive(&client, &answer, &id));
+    const enum columba_error error =
+        answer.type == MESSAGE_STATUS ? answer.status.error : COLUMBA_OK;
+    shell_client_close(&client);
+    return error;
+}
+
+static void an_erased_user_can_make_no_request(void **state)
+{
+    (void)state;
+    const struct id alice = id_of_name(ID_USER, slice_of_text("alice"));
+    const struct identity own = trust_somebody(&signer, CERTIFICATE_USER, "alice", 0);
+    const struct identity app = trust_somebody(&signer, CERTIFICATE_SERVICE, "app", 0);
+    const struct delegation backend = {.user = alice};
+    const struct delegation gateway = {alice, id_of_name(ID_DEVICE, slice_of_text("new"))};
+    struct shell_client client;
+    char command[32 + ID_TEXT_BYTES] = "erase submit user ";
+    uint8_t buffer[512];
+    shell_cluster_stop(&cluster);
+    shell_cluster_start(&cluster, 1, "");
+    id_to_text(&alice, command + strlen(command));
+    shell_client_connect(&client, cluster.nodes[0].port);
+    shell_conversation_create(&client, "room", "alice", "carol");
+    shell_client_close(&client);
+    const struct identity ops = trust_somebody(&signer, CERTIFICATE_OPERATOR, "ops", 0);
+    assert_true(connect_as(&client, &ops));
+    assert_int_equal(greet(&client, ROLE_CLIENT, 0).type, MESSAGE_WELCOME);
+    json_decref(shell_client_admin(&client, command));
+    shell_client_close(&client);
+    for (unsigned i = 0; kinds_all(i) != NULL; i++) {
+        const struct message request = request_of_alice(kinds_all(i)->type, buffer);
+        const enum columba_error expected = !request_may(&request, &alice) ? ERR_FORBIDDEN
+                                            : request.type == MESSAGE_SYNC ? ERR_UNLINKED
+                                                                           : ERR_NOT_ALLOWED;
+        assert_int_equal(error_for(&own, request), expected);
+        assert_int_equal(error_on_behalf(&backend, request), expected);
+        assert_int_equal(error_on_behalf(&gateway, request), expected);
+    }
+    assert_int_equal(error_for(&app, alices(MESSAGE_SYNC, "new")), ERR_UNLINKED);
+    const struct message lift = {MESSAGE_USER_SUSPEND, .user_suspend.user = slice_of_text("alice")};
+    assert_int_equal(error_for(&app, lift), COLUMBA_OK);
+    assert_int_equal(error_for(&own, request_of_alice(MESSAGE_DEVICE_SET, buffer)),
+                     ERR_NOT_ALLOWED);
+}
+
 /* It speaks for nobody, and takes what lies ready for it, which nobody else gets. */
 static void a_token_is_good_for_one_thing(void **state)
 {
@@ -613,6 +673,7 @@ int test_shell_trust_rights(void)
         cmocka_unit_test(no_request_of_a_user_passes_a_check_that_has_failed),
         /* Other clusters from here on. */
         cmocka_unit_test(unlinking_a_device_without_a_known_key_bars_the_unbound_keys),
+        cmocka_unit_test(an_erased_user_can_make_no_request),
         cmocka_unit_test(a_user_reads_only_where_it_is_a_member),
         cmocka_unit_test(a_token_is_good_for_one_thing),
         cmocka_unit_test(who_did_what_is_written_down),
