@@ -22,6 +22,9 @@
 /* A short outage's hints are delivered by then. */
 #define HINTS_WAIT_MS 30000U
 
+static const char submit[] = "submit";
+static const char submit_known[] = "submit-known";
+
 /* Selects from the response to "status". */
 #define NODES " FROM json_each(?1, '$.nodes') "
 #define IS_UP " value->>'state' IN ('up', 'suspect') "
@@ -109,12 +112,17 @@ static void state_handle(struct erase_call *erase, const char *response)
     progress_report(erase);
 }
 
+static void version_handle(struct erase_call *erase, const char *response);
+
 static void failure_handle(struct erase_call *erase, const struct columba_error_info *error)
 {
     const bool is_queue_request = erase->handle == state_handle;
     const bool is_first = erase->nodes == NULL && !is_queue_request;
     if (error->code == COLUMBA_ERROR_NOT_SUPPORTED && is_first) {
         future_refuse(erase->future, ERR_FORBIDDEN, "erasing needs an operator identity");
+    } else if (error->code == COLUMBA_ERROR_INVALID && erase->verb == submit_known) {
+        erase->verb = submit; /* a node of format 23 cannot check the name */
+        version_handle(erase, "");
     } else if (error->code == COLUMBA_ERROR_NOT_FOUND && erase->cursor.task[0] != '\0') {
         /* A node forgets old tasks. The next call starts it again. */
         memset(erase->cursor.task, 0, TASK_ID_BYTES);
@@ -391,8 +399,10 @@ static struct columba_future *erase_call(struct columba_client *client, const ch
         future_refuse(future, ERR_INVALID, "%s", problem);
     } else if (verb != NULL && (own.cursor_bytes > 0 || own.is_partial)) {
         future_refuse(future, ERR_INVALID, "cursor, is_partial: only for columba_erase");
+    } else if (verb == NULL && own.requires_data) {
+        future_refuse(future, ERR_INVALID, "requires_data: only for columba_erase_submit");
     } else {
-        erase_begin(future, &own, verb);
+        erase_begin(future, &own, verb == submit && own.requires_data ? submit_known : verb);
     }
     return call_end(future);
 }
@@ -408,7 +418,7 @@ struct columba_future *columba_erase_submit(struct columba_client *client,
                                             const struct columba_erase_order *order,
                                             const struct columba_call *call)
 {
-    return erase_call(client, "submit", order, call);
+    return erase_call(client, submit, order, call);
 }
 
 struct columba_future *columba_erase_status(struct columba_client *client,

@@ -28,6 +28,8 @@ struct columba_erase_order {
     bool with_messages; /* also those that the user sent */
     /* Skip nodes that are down, and do not wait for hints. Repeat such an erasure in full later. */
     bool is_partial;
+    /* columba_erase_submit: fail with NOT_FOUND if lookups find nothing under the name. */
+    bool requires_data;
 };
 
 struct columba_erase_progress {
@@ -56,7 +58,7 @@ enum columba_erase_state {
 };
 
 /* Hides the data and queues the erasure. The order has neither a cursor nor is_partial. FORBIDDEN,
- * INVALID. After any other error, repeat the call. */
+ * INVALID, NOT_FOUND. After any other error, repeat the call. */
 COLUMBA_API struct columba_future *columba_erase_submit(struct columba_client *client,
                                                         const struct columba_erase_order *order,
                                                         const struct columba_call *call);

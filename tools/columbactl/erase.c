@@ -195,6 +195,9 @@ static enum tool_exit queue_call(struct tool *tool, const struct columba_erase_o
     struct columba_future *future = is_status ? columba_erase_status(tool->client, order, NULL)
                                               : columba_erase_submit(tool->client, order, NULL);
     const bool is_done = tool_wait(tool, future, is_status ? "reading the state" : "erasing");
+    if (columba_future_code(future) == COLUMBA_ERROR_NOT_FOUND && order->requires_data) {
+        tool_say(tool, "pass --allow-unknown if you expect such names");
+    }
     if (is_done) {
         state_print(tool, columba_future_erase_state(future));
     }
@@ -270,6 +273,7 @@ enum tool_exit erase_command(struct tool *tool, int argc, const char **argv)
         return tool_wrong(tool,
                           "an erasure cannot be undone, not even by a restore: confirm with --yes");
     }
+    order.requires_data = is_background && !is_status && !allows_unknown;
     return is_status || is_background ? queue_call(tool, &order, is_status)
                                       : erase_everywhere(tool, order, allows_unknown != 0);
 }

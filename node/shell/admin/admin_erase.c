@@ -150,10 +150,13 @@ static void order_start(const struct call *call, const struct erasure *order)
 static void order_request(struct call call, enum erase_request_kind kind)
 {
     struct erasure order;
+    const bool requires_data = call_says(&call, 0, "submit-known");
     call.arguments++;
     call.argument_count--;
-    if (order_read(&call, &order)) {
-        (void)erase_queue_request(&call, kind, &order);
+    struct erase_request *request =
+        order_read(&call, &order) ? erase_queue_request(&call, kind, &order) : NULL;
+    if (request != NULL) {
+        request->requires_data = requires_data;
     }
 }
 
@@ -181,7 +184,7 @@ void erase_run(const struct call *call)
         (void)erase_queue_request(call, ERASE_PROGRESS, NULL);
     } else if (call_says(call, 0, "sweep")) {
         sweep_request(call);
-    } else if (call_says(call, 0, "submit")) {
+    } else if (call_says(call, 0, "submit") || call_says(call, 0, "submit-known")) {
         order_request(*call, ERASE_SUBMIT);
     } else if (call_says(call, 0, "status")) {
         order_request(*call, ERASE_STATUS);

@@ -56,6 +56,10 @@ static const char *failure_text(const struct erase_request *request)
     if (request->kind != ERASE_SUBMIT) {
         return "cannot reach the erasure queue; see `columbactl status`";
     }
+    if (request->error == ERR_NOT_FOUND) {
+        return "found no data under this name: check the name and the keyspace. It counts as "
+               "erased all the same, and the next sweep erases whatever it has";
+    }
     return request->error == ERR_TOO_LARGE
                ? "too many erasures are queued: repeat it after `columbactl erase sweep`"
                : "the data may be only partly hidden: repeat the erasure";

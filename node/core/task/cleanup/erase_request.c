@@ -115,6 +115,9 @@ static void step_begin(struct core *core, struct op *op, struct erase_request *r
         erasure_receipt_write(core, op, order, request->queued_batch, finished);
     } else if (request->hide.is_done) {
         COLUMBA_ASSERT(request->step == ERASE_HIDING);
+        if (request->requires_data && !request->hide.sweep.has_traces) {
+            request->error = ERR_NOT_FOUND;
+        }
         step_end(core, op, ERASE_READING);
     } else {
         erase_hide_step(core, op, &request->hide);

@@ -34,10 +34,11 @@ struct erase_request {
     enum erase_request_kind kind;
     struct erasure order;  /* SUBMIT, STATUS */
     uint32_t before_batch; /* HURRY: the open batch skips its delay if it is an earlier one */
+    bool requires_data;    /* SUBMIT: it gets no receipt unless hiding finds data or tombstones */
     uint64_t asker;        /* the shell's */
 
     uint8_t step;             /* enum erase_request_step */
-    enum columba_error error; /* ERR_TOO_LARGE: the batch is full */
+    enum columba_error error; /* TOO_LARGE: the batch is full. NOT_FOUND: requires_data */
     struct erase_head head;
     uint32_t queued_batch;
     uint32_t failures; /* in a row */
