@@ -75,21 +75,36 @@ bool pair_is_named(struct slice conversation)
            memcmp(conversation.data, prefix, PREFIX_BYTES) == 0;
 }
 
-struct slice pair_other(struct slice conversation, struct slice user)
+bool pair_users(struct slice conversation, struct slice *out_first, struct slice *out_second)
 {
-    const struct slice none = {NULL, 0};
     if (!pair_is_named(conversation)) {
-        return none;
+        return false;
     }
     struct slice both =
         slice_of(conversation.data + PREFIX_BYTES, conversation.size - PREFIX_BYTES);
     const uint8_t *comma = both.size > 0 ? memchr(both.data, ',', both.size) : NULL;
     if (comma == NULL) {
-        return none;
+        return false;
     }
     size_t before = (size_t)(comma - both.data);
-    struct slice first = slice_of(both.data, before);
-    struct slice second = slice_of(comma + 1, both.size - before - 1);
+    *out_first = slice_of(both.data, before);
+    *out_second = slice_of(comma + 1, both.size - before - 1);
+    return true;
+}
+
+bool pair_hides_users(struct slice conversation)
+{
+    return pair_is_named(conversation) && memchr(conversation.data, ',', conversation.size) == NULL;
+}
+
+struct slice pair_other(struct slice conversation, struct slice user)
+{
+    const struct slice none = {NULL, 0};
+    struct slice first;
+    struct slice second;
+    if (!pair_users(conversation, &first, &second)) {
+        return none;
+    }
     if (slice_equal(first, user)) {
         return second;
     }

@@ -29,6 +29,10 @@ size_t pair_generation_name(struct slice a, struct slice b, uint32_t generation,
 /* PAIR_GENERATIONS_MAX: the name is not one of these users'. */
 uint32_t pair_generation_of(struct slice a, struct slice b, struct slice name);
 bool pair_is_named(struct slice conversation);
+/* False: it is no direct conversation, or its name does not tell its users. */
+bool pair_users(struct slice conversation, struct slice *out_first, struct slice *out_second);
+/* Whether it is a direct conversation whose users only its members tell. */
+bool pair_hides_users(struct slice conversation);
 /* Who is in it beside the user; empty: it is none of the user's, or its name does not tell. */
 struct slice pair_other(struct slice conversation, struct slice user);
 

@@ -7,6 +7,9 @@
  * starts over, so it is never reported as done with a node left out.
  *
  * A background erasure is one request to any node.
+ *
+ * Programs use the first name of a direct conversation for its successors too (proto/pair.h). A
+ * late or repeated erasure must not hit those, so the call fails at its end if there is one.
  */
 #include <sodium.h>
 #include <sqlite3.h>
@@ -17,6 +20,7 @@
 #include "base/bytes.h"
 #include "client/include/columba_erase.h"
 #include "client/runtime/library.h"
+#include "proto/pair.h"
 
 #define TASK_ID_BYTES 44U
 /* A short outage's hints are delivered by then. */
@@ -51,6 +55,10 @@ struct erase_call {
     char subject[COLUMBA_ID_TEXT_BYTES];
     char keyspace[COLUMBA_KEYSPACE_MAX_BYTES + 1];
     bool is_partial;
+    struct slice pair[2]; /* the users of a direct conversation; empty: its name does not tell */
+    uint32_t generation;  /* of the successor that is being looked for; 0: none yet */
+    char successor[COLUMBA_NAME_MAX_BYTES + 1];
+    bool has_reader;   /* of the request for it */
     const char *nodes; /* a JSON array of names, in the topology's order */
     uint32_t node_count;
     struct erase_cursor cursor;
@@ -101,6 +109,73 @@ static void progress_report(struct erase_call *erase)
     }
 }
 
+static void successor_found(struct columba_future *request, void *user);
+
+/* To a reader an erased conversation looks empty, unlike one that never existed. */
+static void successor_request(struct erase_call *erase, bool with_reader)
+{
+    struct columba_future *future = erase->future;
+    const uint64_t now_ms = library_now(future->client);
+    const struct columba_call call = {
+        .timeout_ms = future->deadline_ms > now_ms ? (uint32_t)(future->deadline_ms - now_ms) : 1};
+    const struct columba_history_read read = {
+        .conversation = erase->successor, .reader = (const char *)erase->pair[0].data, .limit = 1};
+    erase->has_reader = with_reader;
+    erase->request = with_reader
+                         ? columba_history(future->client, &read, &call)
+                         : columba_conversation_get(future->client, erase->successor, &call);
+    if (erase->request == NULL) {
+        future_refuse(future, ERR_NO_MEMORY, "%s", error_text(ERR_NO_MEMORY));
+    } else {
+        columba_future_set_callback(erase->request, successor_found, erase);
+    }
+}
+
+/* Ends a call whose erasure is done, or submitted. */
+static void successor_next(struct erase_call *erase)
+{
+    if (erase->future->is_done || erase->pair[0].size == 0 ||
+        erase->generation + 1 == PAIR_GENERATIONS_MAX) {
+        progress_report(erase);
+        return;
+    }
+    erase->generation++;
+    const size_t size = pair_generation_name(erase->pair[0], erase->pair[1], erase->generation,
+                                             (uint8_t *)erase->successor);
+    erase->successor[size] = '\0';
+    successor_request(erase, false);
+}
+
+static void successor_judge(struct erase_call *erase, const struct columba_error_info *error)
+{
+    if (error->code == COLUMBA_ERROR_OK && !erase->has_reader) {
+        future_refuse(erase->future, ERR_ALREADY_EXISTS,
+                      "this conversation is erased, but its two users have since begun %s: "
+                      "erase that name if you mean their later messages too",
+                      erase->successor);
+    } else if (error->code == COLUMBA_ERROR_OK) {
+        successor_next(erase);
+    } else if (error->code != COLUMBA_ERROR_UNKNOWN_CONVERSATION) {
+        erase->future->error = *error;
+        future_done(erase->future);
+    } else if (erase->has_reader) {
+        progress_report(erase);
+    } else {
+        successor_request(erase, true);
+    }
+}
+
+static void successor_found(struct columba_future *request, void *user)
+{
+    struct erase_call *erase = user;
+    if (erase != NULL) {
+        COLUMBA_ASSERT(erase->request == request);
+        erase->request = NULL;
+        successor_judge(erase, &request->error);
+    }
+    columba_future_destroy(request);
+}
+
 static void state_handle(struct erase_call *erase, const char *response)
 {
     const char *state = json_select(erase, "SELECT ?1->>'state'", response);
@@ -109,7 +184,8 @@ static void state_handle(struct erase_call *erase, const char *response)
     } else if (strcmp(state, "none") != 0) {
         erase->state = COLUMBA_ERASE_PENDING;
     }
-    progress_report(erase);
+    (erase->verb == submit || erase->verb == submit_known ? successor_next
+                                                          : progress_report)(erase);
 }
 
 static void version_handle(struct erase_call *erase, const char *response);
@@ -248,7 +324,7 @@ static void step_run(struct erase_call *erase)
     COLUMBA_ASSERT(erase->node_count > 0 && step <= 2 * erase->node_count);
     if (step == 2 * erase->node_count) {
         erase->progress.is_done = true;
-        progress_report(erase);
+        successor_next(erase);
         return;
     }
     snprintf(sql, sizeof(sql), "SELECT ?1->>%u", step % erase->node_count);
@@ -348,6 +424,12 @@ static bool order_read(struct erase_call *erase, const struct columba_erase_orde
     }
     const struct id subject = id_of_name(is_user ? ID_USER : ID_CONVERSATION, name);
     id_to_text(&subject, erase->subject);
+    struct slice pair[2];
+    if (!is_user && pair_users(name, &pair[0], &pair[1]) && !slice_equal(pair[0], pair[1]) &&
+        pair_generation_of(pair[0], pair[1], name) == 0) {
+        erase->pair[0] = slice_of(call_copy(erase->future, pair[0]), pair[0].size);
+        erase->pair[1] = slice_of(call_copy(erase->future, pair[1]), pair[1].size);
+    }
     if (order->with_messages) {
         erase->scope = "user-and-messages";
     }

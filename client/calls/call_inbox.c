@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "client/calls/direct_peer.h"
 #include "client/runtime/library.h"
 #include "proto/change.h"
 #include "proto/pair.h"
@@ -112,7 +113,8 @@ static void entry_entitle(struct columba_future *future, struct columba_inbox_en
 static const char *name_known(struct columba_future *future, const struct id *conversation)
 {
     const struct inbox_state *state = future->state;
-    return state->with_titles ? NULL : name_cache_find(future->client, conversation);
+    const char *name = state->with_titles ? NULL : name_cache_find(future->client, conversation);
+    return name != NULL && pair_hides_users(slice_of_text(name)) ? NULL : name;
 }
 
 static void preview_submit(struct columba_future *future, struct part *part, uint32_t entry)
@@ -196,6 +198,9 @@ static void lookup_done(struct part *part, const struct message *answer)
                           &state->entries[part->index])) {
             return;
         }
+    } else if (answer != NULL && answer->type == MESSAGE_MEMBERS) {
+        state->entries[part->index].title =
+            call_copy(future, direct_peer_of(&answer->members, state->user));
     } else if (answer != NULL) {
         const struct message_conversation *found = &answer->conversation;
         name_cache_put(future->client, &found->conversation, found->name);
@@ -205,6 +210,12 @@ static void lookup_done(struct part *part, const struct message *answer)
         }
         if (future->is_done) {
             return; /* no memory */
+        }
+        if (pair_hides_users(found->name)) {
+            state->under_way++;
+            direct_peer_request(future, part, id_in(&state->entries[part->index].conversation),
+                                id_of_name(ID_USER, state->user));
+            return;
         }
     }
     lookup_next(future, part);

@@ -43,7 +43,8 @@ struct columba_erase_progress {
 
 /* FORBIDDEN: it needs an operator identity. UNAVAILABLE: a node is down, or cannot deliver its
  * hints. IN_USE: another erasure is running. After these, repeat the call. CANCELLED: a node's task
- * has failed, so start without the cursor. INVALID. */
+ * has failed, so start without the cursor. ALREADY_EXISTS: a direct conversation is erased, but has
+ * a successor, which the text names. INVALID. */
 COLUMBA_API struct columba_future *columba_erase(struct columba_client *client,
                                                  const struct columba_erase_order *order,
                                                  const struct columba_call *call);
@@ -58,7 +59,7 @@ enum columba_erase_state {
 };
 
 /* Hides the data and queues the erasure. The order has neither a cursor nor is_partial. FORBIDDEN,
- * INVALID, NOT_FOUND. After any other error, repeat the call. */
+ * INVALID, NOT_FOUND, ALREADY_EXISTS. After any other error, repeat the call. */
 COLUMBA_API struct columba_future *columba_erase_submit(struct columba_client *client,
                                                         const struct columba_erase_order *order,
                                                         const struct columba_call *call);

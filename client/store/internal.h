@@ -636,8 +636,8 @@ bool direct_is_new(struct columba_store *store, const struct id *conversation,
                    struct direct *out_direct);
 struct columba_future *direct_make(struct columba_store *store, const struct direct *direct);
 /* Inside a transaction, after NOT_A_MEMBER. If it is a direct conversation, then it was erased, and
- * later messages to that user go to its successor. */
-void direct_erased(struct columba_store *store, const struct id *conversation);
+ * queued and later messages to that user go to its successor. False: it has none. */
+bool direct_erased(struct columba_store *store, const struct id *conversation);
 
 /* ---- typing.c ---- */
 

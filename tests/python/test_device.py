@@ -202,11 +202,15 @@ def test_a_device_writes_to_a_user_again_after_an_erasure(cluster, eventually):
     una.send("old", to_user=vic.user)
     assert vic.receive(60).text == "old"
     cluster.run("columbactl", "erase", "conversation", erased, "--yes")
-    una.send("refused", to_user=vic.user)
-    eventually(lambda: any(message.failure for message in una.history(erased)))
-    una.send("new", to_user=vic.user)
+    una.send("first", to_user=vic.user)
+    una.send("second", to_user=vic.user)
+    una.flush(60)
     got = vic.receive(60)
-    assert got.text == "new" and got.conversation != erased
+    assert got.text == "first" and got.encrypted and got.conversation != erased
+    assert vic.receive(60).text == "second"
+    assert [message.text for message in una.history(erased)] == ["old"]
+    laptop = cluster.device(una.user, "laptop")
+    eventually(lambda: [entry.title for entry in laptop.inbox()] == [vic.user], laptop.inbox)
     vic.send("reply", to_user=una.user)
     assert una.receive(60).conversation == got.conversation
 

@@ -11,6 +11,7 @@
 #include <columba_erase.h>
 #include <columba_files.h>
 
+#include "proto/pair.h"
 #include "tools/columbactl/columbactl_tasks.h"
 #include "tools/columbactl/erase_sweep.h"
 #include "tools/columbactl/operations.h"
@@ -164,12 +165,13 @@ static enum tool_exit erase_everywhere(struct tool *tool, struct columba_erase_o
         order.is_partial = true;
         (void)order_run(tool, order, &outcome);
     }
-    if (code == COLUMBA_ERROR_OK) {
+    const bool is_complete = code == COLUMBA_ERROR_OK || code == COLUMBA_ERROR_ALREADY_EXISTS;
+    if (is_complete) {
         departed_warn(tool);
         files_sweep(tool, order.user);
     }
     if (json_object_size(counts) > 0) {
-        counts_print(tool, counts, code == COLUMBA_ERROR_OK);
+        counts_print(tool, counts, is_complete);
     }
     json_decref(counts);
     return code == COLUMBA_ERROR_OK ? TOOL_DONE : TOOL_FAILED;
@@ -273,6 +275,9 @@ enum tool_exit erase_command(struct tool *tool, int argc, const char **argv)
         return tool_wrong(tool,
                           "an erasure cannot be undone, not even by a restore: confirm with --yes");
     }
+    /* Only a client's connection can look for the successor of a direct conversation. */
+    tool->is_administrator =
+        order.conversation == NULL || !pair_is_named(slice_of_text(order.conversation));
     order.requires_data = is_background && !is_status && !allows_unknown;
     return is_status || is_background ? queue_call(tool, &order, is_status)
                                       : erase_everywhere(tool, order, allows_unknown != 0);

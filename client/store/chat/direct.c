@@ -2,6 +2,7 @@
 
 #include "client/store/internal.h"
 #include "client/store/names.h"
+#include "client/store/row.h"
 #include "proto/pair.h"
 
 /*
@@ -95,7 +96,39 @@ void store_direct_name(struct columba_store *store, const char *other,
     (void)database_end(&store->database); /* the send that follows reports a failing file */
 }
 
-void direct_erased(struct columba_store *store, const struct id *conversation)
+/* Only the first message can have left, and with that it was sealed for its conversation. A reply
+ * whose parent stays behind keeps the parent's id. */
+static void queue_transfer(struct columba_store *store, const struct id *from, const struct id *to,
+                           const char *to_name)
+{
+    struct database *database = &store->database;
+    struct post post;
+    arena_reset(&store->scratch);
+    sqlite3_stmt *first = database_ask(database,
+                                       "SELECT" POST_COLUMNS "FROM message WHERE conversation = ?1"
+                                       " AND state IN (1, 2) ORDER BY number LIMIT 1",
+                                       VALUES(of_id(from)));
+    if (post_take(database, first, &store->scratch, &post) && !post_is_waiting(&post.id)) {
+        queue_renew(store, &post);
+    }
+    database_do(database,
+                "UPDATE change SET conversation = ?2 WHERE post IN"
+                " (SELECT number FROM message WHERE conversation = ?1 AND state IN (1, 2))",
+                VALUES(of_id(from), of_id(to)));
+    database_do(database,
+                "UPDATE file SET conversation = ?2"
+                " WHERE conversation = (SELECT name FROM conversation WHERE id = ?1)",
+                VALUES(of_id(from), of_text(to_name)));
+    if (database_do(database,
+                    "UPDATE message SET conversation = ?2, version = version + 1"
+                    " WHERE conversation = ?1 AND state IN (1, 2)",
+                    VALUES(of_id(from), of_id(to))) > 0) {
+        conversation_touch(database, from);
+        conversation_touch(database, to);
+    }
+}
+
+bool direct_erased(struct columba_store *store, const struct id *conversation)
 {
     const struct slice user = slice_of_text(store->user);
     struct direct next = {.name = ""};
@@ -118,5 +151,10 @@ void direct_erased(struct columba_store *store, const struct id *conversation)
         const struct id id = id_of_name(ID_CONVERSATION, slice_of_text(next.name));
         conversation_know(&store->database, &id, next.name);
         direct_know(&store->database, &id, next.other);
+        if (conversation_encrypts(store, conversation)) {
+            conversation_heard(store, &id, SECRECY_ENCRYPTED);
+        }
+        queue_transfer(store, conversation, &id, next.name);
     }
+    return next.name[0] != '\0';
 }

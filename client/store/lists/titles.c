@@ -1,5 +1,7 @@
+#include "client/calls/direct_peer.h"
 #include "client/store/chat/chat.h"
 #include "client/store/internal.h"
+#include "proto/pair.h"
 
 /*
  * What conversations are called, as their members have set it. It is asked for once, the latest
@@ -45,16 +47,40 @@ static bool title_keep(struct titles *titles, const struct message_conversation 
     return is_kept;
 }
 
+/* False: the file fails. */
+static bool peer_keep(struct titles *titles, const struct message_members *members)
+{
+    struct columba_store *store = titles->retry.store;
+    const struct value peer = {.type = VALUE_TEXT,
+                               .bytes = direct_peer_of(members, slice_of_text(store->user))};
+    database_begin(&store->database, DATABASE_WRITE);
+    const int changed = database_do(&store->database,
+                                    "UPDATE conversation SET other = ?2, version = version + 1"
+                                    " WHERE id = ?1 AND other = ''",
+                                    VALUES(of_id(&titles->conversation), peer));
+    const bool is_kept = database_end(&store->database) == COLUMBA_OK;
+    if (is_kept && changed > 0) {
+        store_changed(store);
+    }
+    return is_kept;
+}
+
 /* Inside the answer: its bytes go when this returns. */
 static void title_read(struct part *part, const struct message *answer)
 {
     if (!call_part_ok(part)) {
         return;
     }
-    if (title_keep(part->future->state, &answer->conversation)) {
-        future_done(part->future);
-    } else { /* whatever is wrong with the file, it is no refusal for good */
+    struct titles *titles = part->future->state;
+    const bool is_of_peer = answer->type == MESSAGE_MEMBERS;
+    /* Whatever is wrong with the file, it is no refusal for good. */
+    if (is_of_peer ? !peer_keep(titles, &answer->members)
+                   : !title_keep(titles, &answer->conversation)) {
         future_refuse(part->future, ERR_UNAVAILABLE, "the store could not save it");
+    } else if (!is_of_peer && pair_hides_users(answer->conversation.name)) {
+        direct_peer_request(part->future, part, titles->conversation, titles->retry.store->user_id);
+    } else {
+        future_done(part->future);
     }
 }
 

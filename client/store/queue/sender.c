@@ -16,7 +16,8 @@
  *   STORED    a quorum has it
  *   FAILED    the nodes do not take it, or it has no way to leave (way.c); the next one's turn
  *
- * Only TOO_LATE changes the id: the nodes have ruled out that the message is stored under it.
+ * The id changes only when the nodes have ruled out that the message is stored under it: after
+ * TOO_LATE, or when it goes to the successor of an erased direct conversation.
  *
  * What passes is tried again for ever, and what comes behind it in its conversation waits. Changes
  * of messages (change.c) stand in the same line: one leaves when the messages that were accepted
@@ -374,8 +375,11 @@ static void sending_answered(struct columba_future *future, void *user)
     }
     enum columba_message_state state = sender_state_after(&error);
     const bool moves = error.code == COLUMBA_ERROR_TOO_LATE && may_move(sender, &offered);
+    /* The refusal of a change does not tell whether a message in flight was stored and erased. */
+    const bool is_outside = error.code == COLUMBA_ERROR_NOT_A_MEMBER && sender->change.number == 0;
     /* Lost in a power failure, it is sent again as the same message; but a new id must last. */
-    database_begin(&store->database, moves ? DATABASE_MAKE_SURE : DATABASE_WRITE);
+    database_begin(&store->database, moves || is_outside ? DATABASE_MAKE_SURE : DATABASE_WRITE);
+    const bool is_transferred = is_outside && direct_erased(store, &sender->conversation);
     if (sender->change.number != 0) {
         change_answered(store, &sender->change, state, &error);
         if (state == COLUMBA_MESSAGE_STORED) { /* an older page would undo it until its event */
@@ -385,7 +389,7 @@ static void sending_answered(struct columba_future *future, void *user)
                changes_removal(&store->database, sender->number).deletes) {
         /* The attempt with the text was stored first. */
         post_state(store, sender->number, COLUMBA_MESSAGE_STORED, NULL);
-    } else if (!moves || !message_move(sender, &offered)) {
+    } else if (!is_transferred && (!moves || !message_move(sender, &offered))) {
         post_state(store, sender->number, state, error.code != COLUMBA_ERROR_OK ? &error : NULL);
         post_retain(store, sender->number, retention_s);
         if (!sender->is_plain && state == COLUMBA_MESSAGE_STORED) {
@@ -393,9 +397,6 @@ static void sending_answered(struct columba_future *future, void *user)
         } else if (!sender->is_plain && state == COLUMBA_MESSAGE_FAILED) {
             encryption_note_rejection(store, &sender->conversation);
         }
-    }
-    if (error.code == COLUMBA_ERROR_NOT_A_MEMBER) {
-        direct_erased(store, &sender->conversation);
     }
     conversation_touch(&store->database, &sender->conversation);
     bool is_kept = database_end(&store->database) == COLUMBA_OK;
@@ -496,13 +497,27 @@ static void forgotten_answered(struct columba_future *future, void *user)
     }
 }
 
+/* False: the error stands. */
+static bool upload_transfer(struct sender *sender, const struct columba_error_info *error)
+{
+    struct columba_store *store = sender->store;
+    if (error->code != COLUMBA_ERROR_NOT_A_MEMBER) {
+        return false;
+    }
+    database_begin(&store->database, DATABASE_MAKE_SURE);
+    const bool has_successor = direct_erased(store, &sender->conversation);
+    const bool is_kept = database_end(&store->database) == COLUMBA_OK;
+    store_changed(store);
+    return has_successor && is_kept;
+}
+
 static void file_uploaded(struct columba_future *future, void *user)
 {
     struct sender *sender = user;
     const bool is_gone = future->client == NULL;
     const enum columba_message_state state = sender_state_after(&future->error);
     const bool is_over =
-        !is_gone && (state == COLUMBA_MESSAGE_STORED ||
+        !is_gone && (state == COLUMBA_MESSAGE_STORED || upload_transfer(sender, &future->error) ||
                      (state == COLUMBA_MESSAGE_FAILED && queued_file_fail(sender, &future->error)));
     sender->sending = NULL;
     columba_future_destroy(future);

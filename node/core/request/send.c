@@ -10,12 +10,14 @@
  * the members may have changed since, the stored row decides who is told.
  */
 #include "base/assert.h"
+#include "base/hlc.h"
 #include "node/core/coordinator/members/admission.h"
 #include "node/core/coordinator/attempts.h"
 #include "node/core/coordinator/members/fanout.h"
 #include "node/core/coordinator/levels.h"
 #include "node/core/coordinator/message_row.h"
 #include "node/core/coordinator/read/read_one.h"
+#include "node/core/coordinator/members/members.h"
 #include "node/core/coordinator/members/reader.h"
 #include "node/core/coordinator/members/throttle.h"
 #include "node/core/coordinator/write.h"
@@ -256,10 +258,35 @@ static bool encryption_check(struct core *core, struct op *op)
     return false;
 }
 
+static void erased_was_read(struct core *core, struct op *op)
+{
+    if (op->status.error != COLUMBA_OK) {
+        op_finish(core, op);
+    } else if (read_first_row(op).size > 0) {
+        op_refuse(core, op, ERR_MESSAGE_DELETED, "this message was erased with its conversation");
+    } else {
+        op_refuse(core, op, ERR_NOT_A_MEMBER, NULL);
+    }
+}
+
+/* After NOT_A_MEMBER a client sends the message to the successor of an erased direct conversation
+ * (proto/pair.h), which must not bring an erased one back. The erasure has raised the version. */
+static bool may_be_erased(const struct op *op, const struct id *message)
+{
+    const struct members_load *load = op->load;
+    return op->status.error == ERR_NOT_A_MEMBER && load != NULL && load->is_erased &&
+           load->kind == KIND_DIRECT &&
+           message_id_unix_ms(message) <= hlc_unix_ms(load->version) + CLOCK_AHEAD_MAX_MS;
+}
+
 static void send_admitted(struct core *core, struct op *op)
 {
     struct send *send = op->request;
     struct fanout_order *order = &send->order;
+    if (may_be_erased(op, &order->message)) {
+        stored_read(core, op, erased_was_read);
+        return;
+    }
     if (op->status.error == COLUMBA_OK) {
         order->lifetime_s = lifetime_shorter(order->lifetime_s, op->admission->retention_s);
         bool is_over = message_is_over(&order->message, order->lifetime_s, clock_message_ms(core));
