@@ -213,6 +213,25 @@ def test_a_device_writes_to_a_user_again_after_an_erasure(cluster, eventually):
     eventually(lambda: [entry.title for entry in laptop.inbox()] == [vic.user], laptop.inbox)
     vic.send("reply", to_user=una.user)
     assert una.receive(60).conversation == got.conversation
+    assert [entry.title for entry in cluster.client(una.user).inbox()] == [vic.user]
+    cluster.run("columbactl", "erase", "user", vic.user, "--yes")
+    assert [entry.title for entry in cluster.client(una.user).inbox()] == ["(erased)"]
+
+
+@pytest.mark.parametrize("others", [1, 1100], ids=["group", "channel"])
+def test_an_erasure_reaches_the_device_of_a_former_member(cluster, eventually, others):
+    room, former, erased = f"gone-{others}", f"former-{others}", f"erased-{others}"
+    device = cluster.device(former)
+    device.connect()
+    members = [f"stays-{number}" for number in range(others)] + [former, erased]
+    cluster.client().create_conversation(room, members)
+    device.allow_plain(room)
+    cluster.run("columba", "send", "--from", erased, "--to", room, "forget this")
+    eventually(lambda: device.history(room) and device.search("forget"))
+    cluster.run("columba", "members", "remove", room, former)
+    eventually(lambda: all(entry.left for entry in device.inbox()))
+    cluster.run("columbactl", "erase", "user", erased, "--messages", "--yes")
+    eventually(lambda: not device.search("forget"))
 
 
 def test_files_are_guarded_and_released_by_the_collector(tmp_path, unreachable):

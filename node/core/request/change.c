@@ -19,7 +19,7 @@
 #include "node/core/coordinator/members/admission.h"
 #include "node/core/coordinator/attempts.h"
 #include "node/core/coordinator/members/blocks.h"
-#include "node/core/coordinator/messages/deletion.h"
+#include "node/core/coordinator/members/deletion.h"
 #include "node/core/coordinator/members/member_row.h"
 #include "node/core/coordinator/members/fanout.h"
 #include "node/core/coordinator/levels.h"

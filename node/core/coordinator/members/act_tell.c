@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "node/core/coordinator/members/channel_leave.h"
+#include "node/core/coordinator/members/deletion.h"
 #include "node/core/coordinator/levels.h"
 #include "node/core/coordinator/members/members.h"
 #include "node/core/state.h"
@@ -65,7 +66,7 @@ static void telling_fan_out(struct core *core, struct op *op)
     order->user_count =
         users_unite(members, member_count, order->subjects, order->subject_count, users);
     COLUMBA_ASSERT(order->kind == HAPPENED_ACT && order->membership_version == 0);
-    fanout_begin(core, op, order, telling->at_end);
+    (telling->is_erasure ? deletion_tell_erasure : fanout_begin)(core, op, order, telling->at_end);
 }
 
 static void telling_members_loaded(struct core *core, struct op *op)

@@ -1,5 +1,5 @@
 /*
- * A member who returns. Deletions reach former members (messages/deletion.h), but an inbox from an
+ * A member who returns. Deletions reach former members (members/deletion.h), but an inbox from an
  * import or an older data directory may still count what was deleted while its user was out. The
  * coordinator of the addition looks these messages up and records them as deleted in the inbox.
  *

@@ -28,10 +28,12 @@ bool sync_act_take(struct op *op, const struct id *conversation, const struct pa
         struct sync_item *item = &sync->items[i];
         if (item->awaits == TABLE_CHANGE && id_equal(&item->event.conversation, conversation) &&
             slice_equal(row->clustering, slice_of(item->subject.bytes, ID_BYTES))) {
-            item->act = (struct act_record){.kind = act.kind,
-                                            .flags = act.flags,
-                                            .users = users.data,
-                                            .user_count = act.kind == ACT_SET ? 0 : act.user_count};
+            /* An erasure names nobody: former members hear of it too. */
+            item->act =
+                (struct act_record){.kind = act.kind,
+                                    .flags = act.flags,
+                                    .users = (act.flags & ACT_ERASES) != 0 ? NULL : users.data,
+                                    .user_count = act.kind == ACT_SET ? 0 : act.user_count};
             item->erased = (act.flags & ACT_ERASES) != 0 && act.user_count == 1
                                ? (const struct id *)(const void *)users.data
                                : NULL;

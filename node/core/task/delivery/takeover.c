@@ -2,7 +2,7 @@
 
 #include "base/assert.h"
 #include "node/core/coordinator/members/act_tell.h"
-#include "node/core/coordinator/messages/deletion.h"
+#include "node/core/coordinator/members/deletion.h"
 #include "node/core/coordinator/members/fanout.h"
 #include "node/core/coordinator/members/heir.h"
 #include "node/core/coordinator/members/reader.h"

@@ -1,4 +1,4 @@
-#include "node/core/coordinator/messages/deletion.h"
+#include "node/core/coordinator/members/deletion.h"
 
 #include "base/assert.h"
 #include "base/hlc.h"
@@ -95,7 +95,8 @@ static bool was_passed_over(const struct walk *walk, struct slice row)
     const bool has_returned =
         member.act != member.first_act &&
         hlc_unix_ms(member.act) + CLOCK_AHEAD_MAX_MS >= hlc_unix_ms(walk->order.stamp);
-    const bool could_read = reading_includes(member.reads, walk->sent_min) ||
+    const bool could_read = walk->order.kind == HAPPENED_ACT ||
+                            reading_includes(member.reads, walk->sent_min) ||
                             reading_includes(member.reads, walk->sent_max);
     return member.is_known && (!member.is_in || has_returned) && could_read;
 }
@@ -273,6 +274,35 @@ static bool members_are_unchanged(struct core *core, const struct fanout_order *
            members->version <= sent;
 }
 
+/* Tells the members, as `order` says. */
+static void walk_begin(struct core *core, struct op *op, const struct fanout_order *order,
+                       struct walk values)
+{
+    struct walk *walk = op_allocate(op, sizeof(*walk));
+    if (walk == nullptr) {
+        walk_fail(core, op, values.at_end);
+        return;
+    }
+    *walk = values;
+    walk->order.kind = order->kind;
+    walk->order.conversation = order->conversation;
+    walk->order.message = order->message;
+    walk->order.outbox_message = order->outbox_message;
+    walk->order.sender = order->sender;
+    struct fanout_order first = *order;
+    first.has_sequel = true;
+    op->request = walk;
+    fanout_begin(core, op, &first, page_told);
+}
+
+void deletion_tell_erasure(struct core *core, struct op *op, const struct fanout_order *order,
+                           fanout_done *at_end)
+{
+    COLUMBA_ASSERT(order->kind == HAPPENED_ACT && order->users != nullptr);
+    walk_begin(core, op, order,
+               (struct walk){.order.stamp = act_version_of_id(&order->message), .at_end = at_end});
+}
+
 void deletion_tell(struct core *core, struct op *op, const struct fanout_order *order,
                    uint64_t sent, fanout_done *at_end)
 {
@@ -281,23 +311,10 @@ void deletion_tell(struct core *core, struct op *op, const struct fanout_order *
         fanout_begin(core, op, order, at_end);
         return;
     }
-    struct walk *walk = op_allocate(op, sizeof(*walk));
-    if (walk == nullptr) {
-        walk_fail(core, op, at_end);
-        return;
-    }
     const uint64_t id_ms = message_id_unix_ms(&order->message);
-    *walk = (struct walk){.order = {.kind = HAPPENED_DELETION,
-                                    .stamp = order->stamp,
-                                    .conversation = order->conversation,
-                                    .message = order->message,
-                                    .outbox_message = order->outbox_message,
-                                    .sender = order->sender},
-                          .at_end = at_end,
-                          .sent_min = sent != 0 ? sent : hlc_of_unix_ms(id_ms),
-                          .sent_max = sent != 0 ? sent : hlc_of_unix_ms(id_ms + LATE_SEND_MS)};
-    struct fanout_order first = *order;
-    first.has_sequel = true;
-    op->request = walk;
-    fanout_begin(core, op, &first, page_told);
+    walk_begin(core, op, order,
+               (struct walk){.order.stamp = order->stamp,
+                             .at_end = at_end,
+                             .sent_min = sent != 0 ? sent : hlc_of_unix_ms(id_ms),
+                             .sent_max = sent != 0 ? sent : hlc_of_unix_ms(id_ms + LATE_SEND_MS)});
 }

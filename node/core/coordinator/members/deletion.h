@@ -13,8 +13,8 @@
  * The members come first. Whoever leaves between the two steps is then found by the second, and so
  * is whoever returns.
  */
-#ifndef COLUMBA_NODE_CORE_COORDINATOR_MESSAGES_DELETION_H
-#define COLUMBA_NODE_CORE_COORDINATOR_MESSAGES_DELETION_H
+#ifndef COLUMBA_NODE_CORE_COORDINATOR_MEMBERS_DELETION_H
+#define COLUMBA_NODE_CORE_COORDINATOR_MEMBERS_DELETION_H
 
 #include "node/core/coordinator/members/fanout.h"
 
@@ -22,5 +22,9 @@
  * 0: it is not known. Takes op->request. */
 void deletion_tell(struct core *core, struct op *op, const struct fanout_order *order,
                    uint64_t sent, fanout_done *at_end);
+/* The same for the act that erases a user's messages, whose order names the members. Nothing says
+ * when those were sent, so it goes to every former member. */
+void deletion_tell_erasure(struct core *core, struct op *op, const struct fanout_order *order,
+                           fanout_done *at_end);
 
 #endif
