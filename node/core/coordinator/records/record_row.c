@@ -46,7 +46,7 @@ static uint8_t table_of(uint8_t type)
 uint64_t record_tables_of(uint64_t types)
 {
     const uint64_t unlinks = table_bit(RECORD_UNLINK);
-    return (types & unlinks) == 0 ? types : (types & ~unlinks) | table_bit(TABLE_POSITION);
+    return (types & unlinks) == 0 ? types : types | table_bit(TABLE_POSITION);
 }
 
 /* A stored key ends with so many zeros, the id of no device, that a record's key lacks. */
@@ -337,6 +337,9 @@ static const char *key_make(const struct record *record, uint16_t keyspace, uint
     struct row_key key = {.partition = record->owner,
                           .table = table_of(record->type),
                           .clustering_size = (uint8_t)size};
+    if (record->type == RECORD_UNLINK && partition_has_erasure_marks(record->owner)) {
+        key.table = TABLE_DEVICE;
+    }
     if (record->key.size > 0) {
         memcpy(key.clustering, record->key.data, record->key.size);
     }
@@ -372,7 +375,7 @@ const char *record_to_row(const struct record *record, uint16_t keyspace, uint64
     }
     struct slice row = row_writer_done(&writer);
     if (fields.failed || writer.cells == 0 ||
-        row_check(table_of(record->type), row) != COLUMBA_OK) {
+        row_check(row_key_table(key_slice(out_key)), row) != COLUMBA_OK) {
         return "a record has no fields, a field of the wrong size, or fields that contradict each "
                "other";
     }

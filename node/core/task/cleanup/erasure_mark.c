@@ -6,6 +6,7 @@
 #include "node/core/coordinator/read/read.h"
 #include "node/core/coordinator/write.h"
 #include "node/core/machine/answer.h"
+#include "node/core/machine/record_type.h"
 #include "node/core/machine/suspension.h"
 #include "node/core/state.h"
 #include "node/store/row/erased.h"
@@ -14,14 +15,6 @@
 #define MARK_BYTES ((size_t)64)
 #define MARKS_PER_READ (READ_KEYS_MAX_BYTES / (1 + ID_BYTES))
 _Static_assert(MARKS_PER_READ <= PAGE_MAX_ROWS, "one page holds all marks of a read");
-
-/* On disk. Names cannot contain control characters. */
-static struct id partition_id(uint16_t keyspace)
-{
-    struct id id = id_of_name(ID_USER, slice_of_text("\nerasures"));
-    id_keyspace_set(&id, keyspace);
-    return id;
-}
 
 /* On disk. The partition gives the keyspace, so its bytes hold the scope. */
 static struct id clustering_of(struct id subject, uint8_t scope)
@@ -33,7 +26,7 @@ static struct id clustering_of(struct id subject, uint8_t scope)
 
 static struct row_key key_of(struct id subject, uint8_t scope)
 {
-    struct row_key key = {.partition = partition_id(id_keyspace(&subject)),
+    struct row_key key = {.partition = erasure_marks_partition(id_keyspace(&subject)),
                           .table = TABLE_DEVICE,
                           .clustering_size = ID_BYTES};
     const struct id clustering = clustering_of(subject, scope);
@@ -202,7 +195,7 @@ static void marks_request(struct core *core, struct op *op, struct erasure_looku
         writer_sized(&keys, slice_of(key.bytes, ID_BYTES));
     }
     COLUMBA_ASSERT(left > 0 && !keys.failed);
-    const struct id id = partition_id(lookup->keyspace);
+    const struct id id = erasure_marks_partition(lookup->keyspace);
     const struct partition partition = partition_user(&core->cluster, &id);
     const struct message_read query = {.table = TABLE_DEVICE,
                                        .keys = writer_done(&keys),

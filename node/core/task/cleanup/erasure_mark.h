@@ -4,7 +4,8 @@
  *
  * All marks of a keyspace are in one partition, so that a request needs one read for a thousand
  * subjects. They are tombstones of devices, of a user that no valid name denotes: every release
- * that can erase stores, repairs and backs them up, and no listing or export shows them.
+ * that can erase stores, repairs and backs them up. An export has them as erased unlinks of that
+ * user, so a copy of the keyspace knows what was erased.
  *
  * An erased user's name has more marks, so that nobody uses it and loses data to a late erasure.
  * Each is where a check already reads, so it costs no further read:

@@ -104,7 +104,9 @@ static bool is_exported(const struct schema_entry *entry)
         if (record.fields.size > 0) {
             is_found = true;
             assert_int_equal(record_type_of_row(key_slice(&key), row), record.type); /* streamed */
-            assert_true(record_tables_of(table_bit(record.type)) == table_bit(entry->table));
+            const uint64_t marks = record.type == RECORD_UNLINK ? table_bit(TABLE_DEVICE) : 0;
+            assert_true(record_tables_of(table_bit(record.type)) ==
+                        (table_bit(entry->table) | marks));
         }
     }
     return is_found;
