@@ -38,5 +38,7 @@
 #define CHANGE_ID_SINCE 24u
 /* A message's row says who set each of its application columns. */
 #define COLUMN_SETTERS_SINCE 24u
+/* Erasing a user gives their direct conversations literal names (base/id.h). */
+#define LITERAL_NAMES_SINCE 24u
 
 #endif

@@ -16,12 +16,40 @@ bool id_is_zero(const struct id *id)
     return id_equal(id, &zero);
 }
 
+struct slice id_literal_name(struct id conversation, char out_name[ID_LITERAL_BYTES + 1])
+{
+    const size_t prefix = sizeof(ID_LITERAL_PREFIX) - 1;
+    id_keyspace_set(&conversation, 0);
+    memcpy(out_name, ID_LITERAL_PREFIX, prefix);
+    sodium_bin2hex(out_name + prefix, ID_LITERAL_BYTES + 1 - prefix, conversation.bytes, ID_BYTES);
+    return slice_of(out_name, ID_LITERAL_BYTES);
+}
+
+/* An id has only one spelling. */
+static bool literal_read(struct slice name, struct id *out_id)
+{
+    const size_t prefix = sizeof(ID_LITERAL_PREFIX) - 1;
+    char spelled[ID_LITERAL_BYTES + 1];
+    struct id id = {{0}};
+    if (name.size != ID_LITERAL_BYTES || memcmp(name.data, ID_LITERAL_PREFIX, prefix) != 0 ||
+        sodium_hex2bin(id.bytes, ID_BYTES, (const char *)name.data + prefix, name.size - prefix,
+                       NULL, NULL, NULL) != 0 ||
+        id_is_zero(&id) || !slice_equal(name, id_literal_name(id, spelled))) {
+        return false;
+    }
+    *out_id = id;
+    return true;
+}
+
 struct id id_of_name(enum id_kind kind, struct slice name)
 {
+    struct id id;
+    if (kind == ID_CONVERSATION && literal_read(name, &id)) {
+        return id;
+    }
     static const uint8_t salt[crypto_generichash_blake2b_SALTBYTES];
     uint8_t personal[crypto_generichash_blake2b_PERSONALBYTES] = "columba name";
     personal[sizeof(personal) - 1] = (uint8_t)kind;
-    struct id id;
     int failed = crypto_generichash_blake2b_salt_personal(id.bytes, ID_BYTES, name.data, name.size,
                                                           NULL, 0, salt, personal);
     COLUMBA_ASSERT(failed == 0);

@@ -93,8 +93,14 @@ static inline void id_keyspace_set(struct id *id, uint16_t keyspace)
 }
 
 /* BLAKE2b with 16 bytes of output, personalised by "columba name" and the kind (RFC 7693,
- * section 2.5), but for the keyspace's two bytes: nobody can make another name with an id. */
+ * section 2.5), but for the keyspace's two bytes: nobody can make another name with an id. The one
+ * exception is a conversation's literal name, which spells the id out. Only an erasure stores such
+ * a name, and it grants nothing, because nodes decide by ids. */
 struct id id_of_name(enum id_kind kind, struct slice name);
+#define ID_LITERAL_PREFIX "direct:@"
+#define ID_LITERAL_BYTES (sizeof(ID_LITERAL_PREFIX) - 1 + (2 * (size_t)ID_BYTES))
+/* Returns the name without its terminating zero. */
+struct slice id_literal_name(struct id conversation, char out_name[ID_LITERAL_BYTES + 1]);
 /* The same in the keyspace of another id. */
 struct id id_of_name_beside(const struct id *other, enum id_kind kind, struct slice name);
 /* Plain BLAKE2b with 16 bytes of output: what stands for bytes that somebody else has chosen. */

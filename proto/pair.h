@@ -5,6 +5,8 @@
  *   direct:ann,ben     the lesser name first, by its bytes
  *   direct:#ID         where a name holds a comma or begins with #, or both are too long: the hash
  *                      of both ids, in hexadecimal
+ *   direct:@ID         in place of the first form once a user is erased: the conversation's own id,
+ *                      which its messages are bound to and which therefore stays (base/id.h)
  *
  * An erasure bars a name permanently, so the pair then moves to its next generation. The names from
  * generation 1 on have the second form, and their hash covers the generation.

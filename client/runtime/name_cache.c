@@ -4,8 +4,8 @@
 #include "base/bytes.h"
 #include "client/runtime/library.h"
 
-/* A conversation's name never changes, so what is here is true; a newer name takes the place of
- * another one that fell on it. Ids are hashes already. */
+/* Only an erasure changes a conversation's name, and the old one stays valid. A newer name takes
+ * the place of another one that fell on it. Ids are hashes already. */
 
 static struct name_cache_entry *entry_of(struct columba_client *client, const struct id *id)
 {
@@ -29,7 +29,9 @@ void name_cache_put(struct columba_client *client, const struct id *id, struct s
         }
         client->names = calloc(client->name_count, sizeof(client->names[0]));
     }
-    if (client->names == NULL || name.size == 0 || name_cache_find(client, id) != NULL) {
+    const char *known = name_cache_find(client, id);
+    if (client->names == NULL || name.size == 0 ||
+        (known != NULL && slice_equal(slice_of_text(known), name))) {
         return;
     }
     char *copy = strndup((const char *)name.data, name.size);

@@ -224,8 +224,8 @@ class Keyspace(Case):
         eventually(lambda: self.followed() == {"from ann", None})
         # With another order's cursor.
         server.erase(self.url, conversation="direct:ann,ben", cursor=finished)
-        self.assertEqual(list(paged("ListConversations", "conversations", url=self.url)),
-                         ["direct:ann,cy"])
+        [renamed] = paged("ListConversations", "conversations", url=self.url)
+        self.assertRegex(renamed, "^direct:@[0-9a-f]{32}$")
         self.check_background_erasure(conversation="direct:ann,cy")
         run(CLUSTER_SCRIPT, "stop", "3")
         self.addCleanup(run, CLUSTER_SCRIPT, "start", "3")

@@ -218,6 +218,17 @@ def test_a_device_writes_to_a_user_again_after_an_erasure(cluster, eventually):
     assert [entry.title for entry in cluster.client(una.user).inbox()] == ["(erased)"]
 
 
+def test_a_device_drops_an_erased_name_from_a_direct_conversation(cluster, eventually):
+    wes, xia = cluster.device("stays-wes"), cluster.device("gone-xia")
+    wes.send("mine", to_user=xia.user)
+    assert xia.receive(60).text == "mine"
+    cluster.run("columbactl", "erase", "user", xia.user, "--messages", "--yes")
+    eventually(lambda: [entry.title for entry in wes.inbox()] == ["(erased)"], wes.inbox)
+    [entry] = wes.inbox()
+    assert xia.user not in entry.conversation
+    assert [message.text for message in wes.history(entry.conversation)] == ["mine"]
+
+
 @pytest.mark.parametrize("others", [1, 1100], ids=["group", "channel"])
 def test_an_erasure_reaches_the_device_of_a_former_member(cluster, eventually, others):
     room, former, erased = f"gone-{others}", f"former-{others}", f"erased-{others}"

@@ -38,6 +38,15 @@ static bool title_keep(struct titles *titles, const struct message_conversation 
         " AND (history, may_send, may_add, retention_s) != (?2, ?3, ?4, ?5)",
         VALUES(of_id(&titles->conversation), of_number(found->history), of_number(found->may_send),
                of_number(found->may_add), of_number(found->retention_s)));
+    /* An erasure may have taken a user out of the name. A node cannot put another one there. */
+    const struct id named = id_of_name(ID_CONVERSATION, found->name);
+    if (pair_hides_users(found->name) && id_equal(&named, &titles->conversation)) {
+        const struct value name = {.type = VALUE_TEXT, .bytes = found->name};
+        changed += database_do(&store->database,
+                               "UPDATE conversation SET name = ?2, other = '" ERASED_SENDER "',"
+                               " version = version + 1 WHERE id = ?1 AND name GLOB 'direct:*,*'",
+                               VALUES(of_id(&titles->conversation), name));
+    }
     changed +=
         story_note_title(store, &titles->conversation, found->membership_version, found->title);
     bool is_kept = database_end(&store->database) == COLUMBA_OK;

@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "node/core/coordinator/members/act.h"
 #include "node/core/machine/answer.h"
+#include "node/core/state.h"
 #include "node/core/task/cleanup/erasure_mark.h"
 #include "proto/change.h"
 #include "proto/pair.h"
@@ -53,6 +54,14 @@ static void erasures_find(struct core *core, struct op *op)
         return;
     }
     erased_remove(op->act, lookup);
+    if (!id_is_zero(&op->act->erased_peer) && core->format >= LITERAL_NAMES_SINCE &&
+        !pair_hides_users(op->act->name)) {
+        char name[ID_LITERAL_BYTES + 1];
+        if (!op_keep(op, id_literal_name(op->act->conversation, name), &op->act->name)) {
+            op_refuse(core, op, ERR_NO_MEMORY, NULL);
+            return;
+        }
+    }
     act_begin(core, op);
 }
 

@@ -170,7 +170,8 @@ static struct row_key key_decode(struct slice bytes)
 
 /* Leaves of the item what the erasures would have left. A stored row that they would change is a
  * new holder's of the name, and an import must not erase that. */
-static enum columba_error item_erase(struct op *op, struct merge_item *item, struct slice stored)
+static enum columba_error item_erase(const struct core *core, struct op *op,
+                                     struct merge_item *item, struct slice stored)
 {
     const struct records_merge *merge = op->request;
     const struct erasures *erasures = &merge->erasures.found;
@@ -178,6 +179,9 @@ static enum columba_error item_erase(struct op *op, struct merge_item *item, str
         return COLUMBA_OK;
     }
     const struct row_key key = key_decode(merge->fetch.keys[merge->fetch.visited].key);
+    if (core->format < LITERAL_NAMES_SINCE && erasure_only_renames(erasures, &key)) {
+        return COLUMBA_OK;
+    }
     uint8_t *buffer =
         op_allocate(op, erasure_mutation_bytes(stored.size > item->row.size ? stored : item->row));
     if (buffer == NULL) {
@@ -243,7 +247,6 @@ static void encryption_check(struct op *op, const struct merge_item *conversatio
 
 static bool stored_compare(struct core *core, struct op *op, struct slice stored)
 {
-    (void)core;
     struct records_merge *merge = op->request;
     struct merge_item *item = &merge->items[merge->fetch.visited];
     const uint8_t table = row_key_table(merge->fetch.keys[merge->fetch.visited].key);
@@ -255,7 +258,7 @@ static bool stored_compare(struct core *core, struct op *op, struct slice stored
     if (table == TABLE_CONVERSATION) {
         encryption_take(item, stored);
     }
-    op->status.error = item_erase(op, item, stored);
+    op->status.error = item_erase(core, op, item, stored);
     if (op->status.error == COLUMBA_OK && table == TABLE_WIDE) {
         op->status.error = purge_import(stored, &item->row, &op->arena);
     }

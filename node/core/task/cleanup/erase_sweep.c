@@ -1,5 +1,6 @@
 #include "node/core/task/cleanup/erase_sweep.h"
 
+#include "base/cluster_format.h"
 #include "node/core/coordinator/crowd/recount.h"
 #include "node/core/coordinator/members/act.h"
 #include "node/core/coordinator/members/version_row.h"
@@ -200,6 +201,9 @@ static struct slice mutation_of(struct core *core, struct step *step, const stru
     struct erase_sweep *sweep = step->sweep;
     if (key->table == TABLE_CONVERSATION) {
         sweep->version = row_membership_version(row);
+    }
+    if (core->format < LITERAL_NAMES_SINCE && erasure_only_renames(&sweep->set, key)) {
+        return slice_of(NULL, 0);
     }
     struct slice mutation = erasure_mutation(&sweep->set, key, row, core->hlc.last, step->scratch);
     if (mutation.size > 0 || erasure_has_trace(&sweep->set, key, row)) {

@@ -8,11 +8,12 @@
 #include "proto/change.h"
 #include "proto/content.h"
 #include "proto/file_rows.h"
+#include "proto/pair.h"
 #include "proto/report.h"
 #include "proto/sharing.h"
 
 /* The cells that a mutation has beyond those of its row. */
-#define ADDED_BYTES 64u
+#define ADDED_BYTES 96u
 /* Testing more for each tombstone of a chunk would hold the core up for milliseconds. */
 #define SENDERS_TESTED_MAX 256u
 
@@ -108,6 +109,35 @@ static void conversation_erase(struct row_writer *out, struct slice row, uint64_
                                         .timestamp = stamp_above(title.timestamp, stamp)});
     cell_blank(out, row, COLUMN_CONVERSATION_AVATAR, stamp);
     cell_blank(out, row, COLUMN_CONVERSATION_FIELDS, stamp);
+}
+
+/* False: the row has no name that tells two users. */
+static bool pair_find(struct slice row, struct cell *out_name, struct slice out_users[2])
+{
+    return row_find(row, COLUMN_CONVERSATION_NAME, out_name) &&
+           pair_users(out_name->value, &out_users[0], &out_users[1]);
+}
+
+/* The lowest timestamp wins. It falls by only one, because it is also the creation's version, and
+ * 0 is that of an erased conversation. */
+static void pair_rename(struct row_writer *out, const struct erasures *erasures,
+                        const struct row_key *key, struct slice row)
+{
+    struct cell name;
+    struct slice users[2];
+    char literal[ID_LITERAL_BYTES + 1];
+    if (pair_find(row, &name, users) && name.timestamp > 1 &&
+        (scope_of_user(erasures, key, users[0]) != 0 ||
+         scope_of_user(erasures, key, users[1]) != 0)) {
+        name.value = id_literal_name(key->partition, literal);
+        name.timestamp--;
+        row_writer_cell(out, &name);
+    }
+}
+
+bool erasure_only_renames(const struct erasures *erasures, const struct row_key *key)
+{
+    return key->table == TABLE_CONVERSATION && scope_of(erasures, key, key->partition.bytes) == 0;
 }
 
 /* A replica may have an edit without its message. Empty: the row does not say. */
@@ -309,8 +339,12 @@ void erasure_candidates(const struct row_key *key, struct slice row, erasure_vis
     }
     const bool is_of_user = key->table >= TABLE_USER && key->table != TABLE_RECENT;
     visit(context, key->partition, is_of_user ? ERASE_USER : ERASE_CONVERSATION);
+    struct slice users[2];
     if (key->table == TABLE_MESSAGE) {
         message_candidates(row, visit, context);
+    } else if (key->table == TABLE_CONVERSATION && pair_find(row, &cell, users)) {
+        visit(context, id_of_name(ID_USER, users[0]), ERASE_USER);
+        visit(context, id_of_name(ID_USER, users[1]), ERASE_USER);
     } else if (key->table == TABLE_MARK) {
         visit(context, id_at(key->clustering + ID_BYTES), ERASE_USER);
     } else if (key->table == TABLE_MEMBER) {
@@ -333,8 +367,9 @@ static void cells_erase(struct row_writer *out, const struct erasures *erasures,
 {
     if (key->table == TABLE_MESSAGE) {
         message_erase(out, erasures, key, row, stamp);
-    } else if (key->table == TABLE_CONVERSATION &&
-               scope_of(erasures, key, key->partition.bytes) != 0) {
+    } else if (erasure_only_renames(erasures, key)) {
+        pair_rename(out, erasures, key, row);
+    } else if (key->table == TABLE_CONVERSATION) {
         conversation_erase(out, row, stamp);
     } else if (report_is_covered(erasures, key, row)) {
         row_writer_cell(out, &(struct cell){.column = COLUMN_WIDE_GONE, .timestamp = stamp});

@@ -41,6 +41,8 @@ size_t erasure_mutation_bytes(struct slice row);
 /* Empty: the row has nothing left to erase. Timestamps are at least `stamp`. */
 struct slice erasure_mutation(const struct erasures *erasures, const struct row_key *key,
                               struct slice row, uint64_t stamp, uint8_t *buffer);
+/* Whether that mutation can only be a literal name, which needs LITERAL_NAMES_SINCE. */
+bool erasure_only_renames(const struct erasures *erasures, const struct row_key *key);
 /* Whether that mutation is not empty. If it is empty for all versions of a row, it is empty for
  * their merge too. */
 bool erasure_changes_row(const struct erasures *erasures, const struct row_key *key,
