@@ -55,6 +55,8 @@ struct arguments {
     int accept_data_loss;
     int accept_new_key;
     int without_ledger;
+    int accept_old_ledger;
+    char *earlier_restore;
     int rebuild;
     int check_config;
     int dry_run;
@@ -110,6 +112,15 @@ static int errands_count(const struct arguments *arguments)
            (arguments->restored_path != NULL) + arguments->upgrade_data;
 }
 
+static enum earlier_restore earlier_restore_of(const char *word)
+{
+    if (word != NULL && strcmp(word, "real") == 0) {
+        return EARLIER_RESTORE_REAL;
+    }
+    return word != NULL && strcmp(word, "trial") == 0 ? EARLIER_RESTORE_TRIAL
+                                                      : EARLIER_RESTORE_UNKNOWN;
+}
+
 /* -1: the options fit together; else the exit code. */
 static int arguments_check(poptContext context, struct arguments *arguments)
 {
@@ -122,6 +133,10 @@ static int arguments_check(poptContext context, struct arguments *arguments)
     if (arguments->config_path == NULL && !arguments->print_config &&
         arguments->checked_path == NULL && arguments->audit_path == NULL) {
         return arguments_wrong(context, "--config FILE must be given", "");
+    }
+    if (arguments->earlier_restore != NULL &&
+        earlier_restore_of(arguments->earlier_restore) == EARLIER_RESTORE_UNKNOWN) {
+        return arguments_wrong(context, "--earlier-restore", "expected real or trial");
     }
     const bool names_moment = arguments->until != NULL || arguments->label != NULL;
     return names_moment ? moment_read(context, arguments) : -1;
@@ -173,10 +188,16 @@ static int arguments_read(int argc, const char **argv, struct arguments *out_arg
          "restore to this point in time between two backups", "TIME"},
         {"accept-new-key", 0, POPT_ARG_NONE, &out_arguments->accept_new_key, 0,
          "restore under another cluster key, which locks out all existing identities", NULL},
+        {"accept-old-ledger", 0, POPT_ARG_NONE, &out_arguments->accept_old_ledger, 0,
+         "restore although only a copy of the ledger is left, which lacks later removals", NULL},
         {"without-ledger", 0, POPT_ARG_NONE, &out_arguments->without_ledger, 0,
          "restore although the ledger is lost, which undoes later erasures, bans, suspensions and "
          "unlinks",
          NULL},
+        {"earlier-restore", 0, POPT_ARG_STRING, &out_arguments->earlier_restore, 0,
+         "`real` keeps the removals of a restored cluster that never took over the destination, "
+         "and `trial` drops them",
+         "USE"},
         POPT_TABLEEND,
     };
     struct poptOption upgrade[] = {
@@ -377,6 +398,9 @@ static int node_restore(const struct config *config, const struct arguments *arg
                                             .until_ms = arguments->until_ms,
                                             .accepts_new_key = arguments->accept_new_key != 0,
                                             .lacks_ledger = arguments->without_ledger != 0,
+                                            .accepts_old_ledger = arguments->accept_old_ledger != 0,
+                                            .earlier_restore =
+                                                earlier_restore_of(arguments->earlier_restore),
                                             .rebuilds = arguments->rebuild != 0,
                                             .log = &log};
     enum columba_error error = restore_run(&options, text);
@@ -521,5 +545,6 @@ int main(int argc, const char **argv)
     free(arguments.restored_path);
     free(arguments.label);
     free(arguments.until);
+    free(arguments.earlier_restore);
     return code;
 }

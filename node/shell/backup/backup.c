@@ -41,6 +41,7 @@ struct backup {
     json_t *record;        /* node.json */
     char identity[64];     /* of the store; "": not known */
     char ledger[ID_TEXT_BYTES];
+    json_t *ledger_home;
     json_t *previous;       /* the newest manifest there; NULL: none */
     struct journal journal; /* while it is written */
     json_t *before;         /* {"name": {"bytes", "hash"}} of files that are there */
@@ -588,13 +589,13 @@ static enum columba_error format_note(struct backup *backup, json_t *manifest)
 
 static json_t *manifest_begin(const struct backup *backup, uint64_t taken_ms, uint64_t log_end)
 {
-    return json_pack("{s:i, s:s, s:I, s:s, s:i, s:s, s:I, s:I, s:O, s:s*, s:s*, s:s, s:O, s:[]}",
-                     "format", (int)MANIFEST_FORMAT, "label", backup->order->label, "taken_ms",
-                     (json_int_t)taken_ms, "software", "columba " COLUMBA_VERSION, "data_format", 0,
-                     "store", backup->identity, "log_end", (json_int_t)log_end, "closed_ms",
-                     (json_int_t)taken_ms, "record", backup->record, "cluster_key",
-                     backup->order->cluster_key, "subfolder", backup->order->subfolder, "ledger",
-                     backup->ledger, "versions", backup->versions, "files");
+    return json_pack(
+        "{s:i, s:s, s:I, s:s, s:i, s:s, s:I, s:I, s:O, s:s*, s:s*, s:s, s:O, s:O, s:[]}", "format",
+        (int)MANIFEST_FORMAT, "label", backup->order->label, "taken_ms", (json_int_t)taken_ms,
+        "software", "columba " COLUMBA_VERSION, "data_format", 0, "store", backup->identity,
+        "log_end", (json_int_t)log_end, "closed_ms", (json_int_t)taken_ms, "record", backup->record,
+        "cluster_key", backup->order->cluster_key, "subfolder", backup->order->subfolder, "ledger",
+        backup->ledger, "ledger_home", backup->ledger_home, "versions", backup->versions, "files");
 }
 
 /* A journal may be of a later start than the snapshot, and under a newer key. NULL: errno. */
@@ -760,7 +761,10 @@ static enum columba_error new_copy(struct backup *backup, const char *snapshot)
                    : backup_fail(backup, ERR_INVALID, "backup %s already exists in %.300s",
                                  order->label, backup->folder);
     }
-    if (!ledger_open(order->s3, backups_of(order), backup->ledger)) {
+    if (ledger_open(order->s3, backups_of(order), backup->ledger)) {
+        backup->ledger_home = ledger_home_describe(order->s3, backups_of(order), backup->ledger);
+    }
+    if (backup->ledger_home == NULL) {
         return io_fail(backup, "open the ledger in", backups_of(order));
     }
     backup->verification = backup_verification_read(order->s3, order->root);
@@ -791,6 +795,7 @@ enum columba_error backup_make(const struct backup_order *order, const struct ba
         error = new_copy(&backup, snapshot);
     }
     json_decref(backup.previous);
+    json_decref(backup.ledger_home);
     json_decref(backup.before);
     json_decref(backup.versions);
     json_decref(backup.verification);

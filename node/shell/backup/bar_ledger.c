@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/assert.h"
 #include "base/wall_clock.h"
@@ -14,6 +15,7 @@
 #include "node/store/row/row.h"
 
 #define BARS_PREFIX "bars-"
+#define UNCLAIMED_PREFIX "unclaimed-"
 #define BARS_FORMAT 1
 /* The replica that recorded a bar first may have no part in the backup, and clocks differ. */
 #define OVERLAP_MS LEDGER_HOUR_MS
@@ -101,17 +103,29 @@ static json_t *file_make_of(const struct bar *bars, size_t count)
     return json_pack("{s:i, s:o}", "format", BARS_FORMAT, "rows", rows);
 }
 
-/* The name has a random end, so that a clock that was set back replaces no file. */
-static bool file_create(struct s3 *s3, const char *backups, const struct bar *bars, size_t count)
+constexpr size_t FILE_NAME_BYTES = 96;
+
+/* `unclaimed_by` is NULL for the destination's owner. */
+static void file_name_print(char out_name[FILE_NAME_BYTES], const struct id *unclaimed_by,
+                            uint64_t unix_ms, uint64_t unique)
+{
+    char directory[ID_TEXT_BYTES];
+    if (unclaimed_by == nullptr) {
+        (void)snprintf(out_name, FILE_NAME_BYTES, BARS_PREFIX "%" PRIu64 "-%016" PRIx64, unix_ms,
+                       unique);
+        return;
+    }
+    id_to_text(unclaimed_by, directory);
+    (void)snprintf(out_name, FILE_NAME_BYTES, UNCLAIMED_PREFIX "%" PRIu64 "-%s-%016" PRIx64,
+                   unix_ms, directory, unique);
+}
+
+/* Takes the file, which may be NULL. */
+static bool file_create(struct s3 *s3, uint64_t unix_ms, const char *name, json_t *file)
 {
     char day[PATH_MAX];
-    char name[64];
-    uint64_t unique;
-    const uint64_t unix_ms = wall_clock_ms();
-    randombytes_buf(&unique, sizeof unique);
+    const char *backups = s3->config->backup_directory;
     ledger_day_print(day, backups, unix_ms);
-    (void)snprintf(name, sizeof name, BARS_PREFIX "%" PRIu64 "-%016" PRIx64, unix_ms, unique);
-    json_t *file = file_make_of(bars, count);
     const bool is_created = file != nullptr && ledger_folder_make(day) &&
                             ledger_file_create(s3, day, name, file) &&
                             ledger_folder_sync(backups, day);
@@ -119,16 +133,27 @@ static bool file_create(struct s3 *s3, const char *backups, const struct bar *ba
     return is_created;
 }
 
+/* The name has a random end, so that a clock that was set back replaces no file. */
+static bool bars_write(struct s3 *s3, const struct bar_entry *entry, const struct id *unclaimed_by)
+{
+    char name[FILE_NAME_BYTES];
+    uint64_t unique;
+    const uint64_t unix_ms = wall_clock_ms();
+    randombytes_buf(&unique, sizeof unique);
+    file_name_print(name, unclaimed_by, unix_ms, unique);
+    return file_create(s3, unix_ms, name, file_make_of(entry->bars, entry->count));
+}
+
 enum columba_error bar_ledger_record(struct s3 *s3, struct ledger_check *check,
-                                     const struct bar *bars, size_t count, char *out_text)
+                                     const struct bar_entry *entry, char *out_text)
 {
     const char *refusal = ledger_refusal(s3, check);
-    if (refusal != nullptr) {
+    if (refusal != nullptr && check->successor_refusal == nullptr) {
         (void)snprintf(out_text, TASK_TEXT_BYTES, "%s", refusal);
         return ERR_IO;
     }
-    const bool is_recorded =
-        count == 0 || file_create(s3, s3->config->backup_directory, bars, count);
+    const struct id *unclaimed_by = refusal != nullptr ? &entry->directory : nullptr;
+    const bool is_recorded = entry->count == 0 || bars_write(s3, entry, unclaimed_by);
     if (!is_recorded) {
         *check = (struct ledger_check){}; /* it may have been unable to read, too */
         (void)snprintf(out_text, TASK_TEXT_BYTES,
@@ -194,16 +219,44 @@ static bool file_load(struct bar_ledger *ledger, struct s3 *s3, const char *path
     return is_loaded;
 }
 
-static bool day_load(struct bar_ledger *ledger, struct s3 *s3, const char *day, uint64_t since_ms)
+static uint64_t earliest_ms(const struct bar_selection *selection)
+{
+    return selection->since_ms > OVERLAP_MS ? selection->since_ms - OVERLAP_MS : 0;
+}
+
+/* The time in the file's name if the file is to be loaded, else 0. */
+static uint64_t file_select(struct bar_ledger *ledger, const char *name,
+                            const struct bar_selection *selection)
+{
+    char *end;
+    char directory[ID_TEXT_BYTES];
+    if (ledger_name_is_from(name, BARS_PREFIX, earliest_ms(selection))) {
+        return strtoull(name + strlen(BARS_PREFIX), nullptr, 10);
+    }
+    if (!ledger_name_is_from(name, UNCLAIMED_PREFIX, selection->source_ran_ms)) {
+        return 0;
+    }
+    const uint64_t unix_ms = strtoull(name + strlen(UNCLAIMED_PREFIX), &end, 10);
+    (void)snprintf(directory, sizeof directory, "%s", *end == '-' ? end + 1 : "");
+    if (selection->takes_all || json_object_get(selection->owners, directory) != nullptr) {
+        return unix_ms;
+    }
+    ledger->left_out_ms = MAX(ledger->left_out_ms, unix_ms);
+    return 0;
+}
+
+static bool day_load(struct bar_ledger *ledger, struct s3 *s3, const char *day,
+                     const struct bar_selection *selection)
 {
     json_t *names = destination_list(s3, day);
     bool is_loaded = names != nullptr;
     for (size_t i = 0; is_loaded && i < json_array_size(names); i++) {
         char path[PATH_MAX];
         const char *name = json_string_value(json_array_get(names, i));
+        const uint64_t unix_ms = file_select(ledger, name, selection);
         path_print(path, "%s/%s", day, name);
-        is_loaded =
-            !ledger_name_is_from(name, BARS_PREFIX, since_ms) || file_load(ledger, s3, path);
+        is_loaded = unix_ms == 0 || file_load(ledger, s3, path);
+        ledger->newest_ms = MAX(ledger->newest_ms, unix_ms);
     }
     json_decref(names);
     return is_loaded;
@@ -259,10 +312,10 @@ static bool ledger_compact(struct bar_ledger *ledger)
 }
 
 bool bar_ledger_load(struct bar_ledger *ledger, struct s3 *s3, const char *backups,
-                     uint64_t since_ms)
+                     const struct bar_selection *selection)
 {
     char folder[PATH_MAX];
-    const uint64_t from_ms = since_ms > OVERLAP_MS ? since_ms - OVERLAP_MS : 0;
+    const uint64_t from_ms = earliest_ms(selection);
     path_print(folder, "%s/" LEDGER_NAME, backups);
     json_t *names = destination_list(s3, folder);
     if (names == nullptr) {
@@ -274,7 +327,7 @@ bool bar_ledger_load(struct bar_ledger *ledger, struct s3 *s3, const char *backu
         const char *name = json_string_value(json_array_get(names, i));
         path_print(day, "%s/%s", folder, name);
         is_loaded = !ledger_name_is_from(name, LEDGER_DAY_PREFIX, from_ms / LEDGER_DAY_MS) ||
-                    (day_load(ledger, s3, day, from_ms) && ledger_compact(ledger));
+                    (day_load(ledger, s3, day, selection) && ledger_compact(ledger));
     }
     json_decref(names);
     return is_loaded;

@@ -3,9 +3,13 @@
  * lifting of one is recorded in the same way.
  *
  *   ledger/day-N/bars-UNIX_MS-RANDOM  {"format": 1, "rows": [[row key, row], …]}, in hexadecimal
+ *               /unclaimed-UNIX_MS-DIRECTORY_ID-RANDOM   the same
  *
  * Each row holds only the cells of the bar, with their write timestamps. A restore merges them as a
  * repair would, so the newest decision wins, and an entry may be repeated or come in any order.
+ *
+ * A restored cluster that has not taken the destination over writes unclaimed files, because it may
+ * be a trial or the real successor. A restore decides which (bar_selection).
  */
 #ifndef COLUMBA_NODE_SHELL_BAR_LEDGER_H
 #define COLUMBA_NODE_SHELL_BAR_LEDGER_H
@@ -35,14 +39,33 @@ struct bar_ledger {
     struct bar *all; /* ascending by key, each key once */
     size_t count;
     size_t capacity;
+    uint64_t newest_ms;   /* of the files that were loaded */
+    uint64_t left_out_ms; /* of the newest unclaimed file that no rule has decided; 0: none */
 };
 
-/* Durably. ERR_IO: out_text (TASK_TEXT_BYTES) says why. Without bars it only checks that it may. */
+/* What one node has to record. */
+struct bar_entry {
+    struct id directory; /* the node's */
+    const struct bar *bars;
+    size_t count;
+};
+
+/* Durably. ERR_IO: out_text (TASK_TEXT_BYTES) says why. Without bars it only checks that it may.
+ * The file is unclaimed if this leaves check->successor_refusal set. */
 enum columba_error bar_ledger_record(struct s3 *s3, struct ledger_check *check,
-                                     const struct bar *bars, size_t count, char *out_text);
-/* Adds those that a backup of `since_ms` may lack. A missing ledger is empty. False: errno. */
+                                     const struct bar_entry *entry, char *out_text);
+
+struct bar_selection {
+    uint64_t since_ms; /* the backup has everything from before */
+    /* The backup's cluster still ran at this time, so earlier unclaimed files are of a trial. */
+    uint64_t source_ran_ms;
+    const json_t *owners; /* the set of directories whose clusters have had the destination */
+    bool takes_all;       /* later unclaimed files of other directories too */
+};
+
+/* Adds those that the backup may lack. A missing ledger is empty. False: errno. */
 [[nodiscard]] bool bar_ledger_load(struct bar_ledger *ledger, struct s3 *s3, const char *backups,
-                                   uint64_t since_ms);
+                                   const struct bar_selection *selection);
 /* NULL: the row has none. */
 const struct bar *bar_ledger_find(const struct bar_ledger *ledger, struct slice key);
 void bar_ledger_clear(struct bar_ledger *ledger);

@@ -100,6 +100,39 @@ bool destination_stat(struct s3 *s3, const char *path, struct stored_file *out_f
     return true;
 }
 
+static json_t *object_identity(struct s3 *s3, const char *path)
+{
+    char normal[PATH_MAX];
+    struct s3_request request = {.method = "HEAD", .path = path};
+    if (!s3_request_run(s3, &request)) {
+        return NULL;
+    }
+    free(request.response);
+    path_normalize(path + strlen(S3_SCHEME), normal);
+    const long long born_s = curl_getdate(request.head.modified, NULL);
+    errno = ENOMEM;
+    return json_pack("{s:s+, s:o*}", "file", S3_SCHEME, normal, "born",
+                     born_s < 0 ? NULL : json_sprintf("%lld", born_s));
+}
+
+json_t *destination_file_identity(struct s3 *s3, const char *path)
+{
+    struct statx status;
+    if (path_is_s3(path)) {
+        return object_identity(s3, path);
+    }
+    if (statx(AT_FDCWD, path, 0, STATX_INO | STATX_BTIME, &status) != 0) {
+        return NULL;
+    }
+    json_t *born = (status.stx_mask & STATX_BTIME) == 0
+                       ? NULL
+                       : json_sprintf("%lld.%09u", (long long)status.stx_btime.tv_sec,
+                                      status.stx_btime.tv_nsec);
+    errno = ENOMEM;
+    return json_pack("{s:o, s:o*}", "file",
+                     json_sprintf("%llu", (unsigned long long)status.stx_ino), "born", born);
+}
+
 bool destination_remove(struct s3 *s3, const char *path)
 {
     return path_is_s3(path) ? s3_send(s3, "DELETE", path, slice_of(NULL, 0)) : unlink(path) == 0;

@@ -29,6 +29,9 @@ bool destination_has_failed(const struct s3 *s3);
 /* The names that do not begin with a dot, or NULL. */
 json_t *destination_list(struct s3 *s3, const char *folder);
 bool destination_stat(struct s3 *s3, const char *path, struct stored_file *out_file);
+/* What a copy of the file does not share with it: {"file": its inode or its object's URL, "born":
+ * when it was created, if that is known}, both as text. NULL: errno. */
+json_t *destination_file_identity(struct s3 *s3, const char *path);
 bool destination_remove(struct s3 *s3, const char *path);
 /* Makes the removals in the folder durable. */
 bool destination_sync(const char *folder);

@@ -160,6 +160,7 @@ static bool erasure_load(const struct loading *loading, const char *name)
     }
     ledger->all[ledger->count] = erasure;
     ledger->count++;
+    ledger->newest_ms = unix_ms > ledger->newest_ms ? unix_ms : ledger->newest_ms;
     return true;
 }
 

@@ -25,6 +25,7 @@ struct erasure_ledger {
     struct erasure *all;
     size_t count;
     size_t capacity;
+    uint64_t newest_ms; /* of the entries that were loaded */
 };
 
 struct ledger_entry {

@@ -43,7 +43,7 @@ static void subfolder_parts_add(struct s3 *s3, const char *backups, json_t *part
 
 /* A restore applies every entry, so an entry beside another cluster's backups would remove that
  * cluster's data. A destination that cannot be listed may not exist yet. */
-static const char *claim_refusal(const struct s3 *like)
+static const char *claim_refusal(const struct s3 *like, bool *out_is_successor)
 {
     const struct config *config = like->config;
     char unlisted[MANIFEST_TEXT_BYTES];
@@ -59,10 +59,10 @@ static const char *claim_refusal(const struct s3 *like)
     if (parts != nullptr && json_array_size(parts) == 0 && is_restored) {
         subfolder_parts_add(&s3, config->backup_directory, parts);
     }
-    if (parts != nullptr) {
-        json_decref(lineage_select(record, parts, &claim));
-    }
+    json_t *own = parts == nullptr ? nullptr : lineage_select(record, parts, &claim);
     const bool is_unknown = is_restored && destination_has_failed(&s3);
+    *out_is_successor = is_restored && json_array_size(own) > 0;
+    json_decref(own);
     json_decref(record);
     json_decref(parts);
     s3_clear(&s3);
@@ -100,10 +100,11 @@ const char *ledger_refusal(const struct s3 *like, struct ledger_check *check)
                                                 listing_hash(like, folder),
                                      .hour = wall_clock_ms() / LEDGER_HOUR_MS};
     const bool is_unchanged = now.listing == check->listing && now.hour == check->hour;
-    const char *refusal = is_unchanged ? nullptr : claim_refusal(like);
-    if (refusal == nullptr) {
-        *check = now;
-    }
+    bool is_successor = false;
+    const char *refusal = is_unchanged ? nullptr : claim_refusal(like, &is_successor);
+    *check = refusal == nullptr
+                 ? now
+                 : (struct ledger_check){.successor_refusal = is_successor ? refusal : nullptr};
     return refusal;
 }
 
@@ -205,4 +206,36 @@ bool ledger_has_id(struct s3 *s3, const char *backups, const char *id)
     struct stored_file file;
     path_print(path, IDS_FOLDER "/%s", backups, id);
     return destination_stat(s3, path, &file);
+}
+
+static json_t *id_file_identity(struct s3 *s3, const char *backups, const char *id)
+{
+    char path[PATH_MAX];
+    path_print(path, IDS_FOLDER "/%s", backups, id);
+    return destination_file_identity(s3, path);
+}
+
+json_t *ledger_home_describe(struct s3 *s3, const char *backups, const char *id)
+{
+    char absolute[PATH_MAX];
+    json_t *home = id_file_identity(s3, backups, id);
+    const char *path = path_is_s3(backups) ? backups : realpath(backups, absolute);
+    if (home != nullptr && path != nullptr) {
+        /* Without it, a restore from a copy only cannot find the original by itself. */
+        (void)json_object_set_new(home, "path", json_string(path));
+    }
+    return home;
+}
+
+/* One file system may report the time of creation to one host, and not to another. */
+bool ledger_is_original(struct s3 *s3, const char *backups, const char *id, const json_t *home)
+{
+    json_t *found = id_file_identity(s3, backups, id);
+    const json_t *born = json_object_get(found, "born");
+    const json_t *was_born = json_object_get(home, "born");
+    const bool is_same =
+        json_equal(json_object_get(found, "file"), json_object_get(home, "file")) &&
+        (born == nullptr || was_born == nullptr || json_equal(born, was_born));
+    json_decref(found);
+    return is_same;
 }

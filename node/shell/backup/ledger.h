@@ -26,6 +26,8 @@
 struct ledger_check {
     uint64_t listing; /* a hash of the names that it saw */
     uint64_t hour;
+    /* The last refusal, if this cluster was restored from those backups. Else NULL. */
+    const char *successor_refusal;
 };
 
 /* Why this cluster must not write to the ledger in its backup_directory, or NULL. It opens
@@ -37,6 +39,11 @@ const char *ledger_refusal(const struct s3 *like, struct ledger_check *check);
 /* Creates the ledger if there is none. */
 [[nodiscard]] bool ledger_open(struct s3 *s3, const char *backups, char out_id[ID_TEXT_BYTES]);
 [[nodiscard]] bool ledger_has_id(struct s3 *s3, const char *backups, const char *id);
+/* For a manifest: {"path", "file", "born"}, where the ledger is and what tells it from a copy of
+ * itself (destination_file_identity). The caller releases it. NULL: errno. */
+json_t *ledger_home_describe(struct s3 *s3, const char *backups, const char *id);
+/* Whether the folder has the very ledger that `home` describes, under whatever path. */
+bool ledger_is_original(struct s3 *s3, const char *backups, const char *id, const json_t *home);
 
 void ledger_day_print(char out_folder[PATH_MAX], const char *backups, uint64_t unix_ms);
 /* Whether the name is the prefix and a number of at least `least`, up to its end or a dash. */

@@ -137,3 +137,19 @@ json_t *lineage_ancestors(const json_t *parts)
     }
     return ids;
 }
+
+uint64_t lineage_last_backup_ms(const json_t *record, const json_t *parts)
+{
+    uint64_t newest_ms = 0;
+    json_t *ids = json_object();
+    const bool is_known = directories_collect(ids, parts, &record);
+    for (size_t i = 0; is_known && i < json_array_size(parts); i++) {
+        const json_t *manifest = manifest_at(parts, i);
+        if (manifest_number(manifest, "taken_ms") > newest_ms &&
+            has_directory_of(ids, json_object_get(manifest, "record"))) {
+            newest_ms = manifest_number(manifest, "taken_ms");
+        }
+    }
+    json_decref(ids);
+    return newest_ms;
+}

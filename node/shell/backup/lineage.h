@@ -31,5 +31,7 @@ enum lineage_claim : uint8_t {
 json_t *lineage_select(const json_t *record, const json_t *parts, enum lineage_claim *out_claim);
 /* The set of ids that a cluster restored from these parts descends from. NULL: no memory. */
 json_t *lineage_ancestors(const json_t *parts);
+/* When the cluster of this node.json took its newest backup among the parts. 0: it took none. */
+uint64_t lineage_last_backup_ms(const json_t *record, const json_t *parts);
 
 #endif

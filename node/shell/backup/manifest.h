@@ -15,9 +15,10 @@
  *    "record": what node.json said (cluster, node, ring, directory),
  *    "files": [{"name": "000012.sst", "bytes": n, "hash": hex}, …],
  *    "keys": {key: bytes, …},   the data keys that they are encrypted under (key_use.h)
- *    "cluster_key": hex,        the cluster's first public key; optional, like the next three
+ *    "cluster_key": hex,        the cluster's first public key; optional, like the next four
  *    "subfolder": path,         of ROOT below backup_directory, which has the ledger
  *    "ledger": id,              that ledger's (ledger.h)
+ *    "ledger_home": {…},        where that ledger is (ledger_home_describe)
  *    "versions": {hash: text},  of the stored files when they were known to be sound
  * (destination.h) "hash": hex}               of all the rest, written as manifest_write writes it
  *

@@ -21,6 +21,7 @@ constexpr uint64_t RETRY_MS = 60000;
 struct recording {
     uint64_t from;
     bool checks_claim;
+    struct id directory;
     size_t count;
     uint64_t sequences[BARS_MAX];
     struct bar bars[BARS_MAX];
@@ -104,7 +105,9 @@ static enum columba_error recording_run(struct job *job)
         return COLUMBA_OK;
     }
     struct s3 s3 = {.config = node->config, .pace = job_goes_on, .context = job};
-    error = bar_ledger_record(&s3, &node->bars.check, recording->bars, recording->count, job->text);
+    const struct bar_entry entry = {
+        .directory = recording->directory, .bars = recording->bars, .count = recording->count};
+    error = bar_ledger_record(&s3, &node->bars.check, &entry, job->text);
     s3_clear(&s3);
     return s3.is_cancelled ? ERR_CANCELLED : error;
 }
@@ -142,6 +145,18 @@ static void failure_note(struct node *node, const char *text)
     recorder->due_ms = node_now_ms(node) + RETRY_MS;
 }
 
+/* Another node may be the one that takes the destination over. */
+static void claim_note(struct node *node)
+{
+    struct bar_recorder *recorder = &node->bars;
+    const char *refusal = recorder->check.successor_refusal;
+    if (refusal != nullptr && recorder->refusal == nullptr) {
+        log_error(node->log, "backup_failed", "cannot back up or erase: %s", refusal);
+    }
+    recorder->refusal = refusal;
+    recorder->recheck_ms = refusal == nullptr ? 0 : node_now_ms(node) + RETRY_MS;
+}
+
 static void recording_done(struct job *job)
 {
     struct node *node = job->node;
@@ -158,6 +173,7 @@ static void recording_done(struct job *job)
     } else {
         *node->bars.problem = '\0';
         entries_remove(node, recording);
+        claim_note(node);
     }
     free(recording);
     if (has_progress) {
@@ -181,8 +197,9 @@ static void recording_start(struct node *node)
     recording->from = node->bars.from;
     recording->count = 0;
     /* So that a restored cluster says at once that it cannot back up yet. */
-    recording->checks_claim =
-        !node->bars.has_begun && json_object_get(node->directory.record, "restored") != nullptr;
+    const bool is_restored = json_object_get(node->directory.record, "restored") != nullptr;
+    recording->checks_claim = (!node->bars.has_begun && is_restored) || node->bars.recheck_ms != 0;
+    recording->directory = node->directory.identity.id;
     node->bars.is_running =
         job_start(node, TASK_NONE, recording_run, recording, nullptr, recording_done) != nullptr;
     if (!node->bars.is_running) {
@@ -192,7 +209,9 @@ static void recording_start(struct node *node)
 
 void bar_recorder_poll(struct node *node)
 {
-    if (is_behind(node) && !node->bars.is_running && node->mode != NODE_STOPPING &&
+    const uint64_t recheck_ms = node->bars.recheck_ms;
+    const bool is_wanted = is_behind(node) || (recheck_ms != 0 && recheck_ms <= node_now_ms(node));
+    if (is_wanted && !node->bars.is_running && node->mode != NODE_STOPPING &&
         node->bars.due_ms <= node_now_ms(node)) {
         recording_start(node);
     }
@@ -200,11 +219,20 @@ void bar_recorder_poll(struct node *node)
 
 void bar_recorder_retry(struct node *node)
 {
-    if (*node->bars.problem != '\0') {
+    if (*node->bars.problem != '\0' || node->bars.refusal != nullptr) {
         *node->bars.problem = '\0';
+        node->bars.refusal = nullptr;
+        node->bars.recheck_ms = node_now_ms(node);
         node->bars.due_ms = 0;
         bar_recorder_poll(node);
     }
+}
+
+const char *bar_recorder_problem(const struct node *node)
+{
+    const struct bar_recorder *recorder = &node->bars;
+    return *recorder->problem == '\0' && recorder->refusal != nullptr ? recorder->refusal
+                                                                      : recorder->problem;
 }
 
 bool bar_recorder_finish(struct node *node)

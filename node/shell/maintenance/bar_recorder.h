@@ -26,6 +26,8 @@ struct bar_recorder {
     bool has_begun;    /* what earlier starts have left is recorded */
     bool is_running;
     char problem[TASK_TEXT_BYTES]; /* why the last job failed */
+    const char *refusal; /* why a restored cluster's entries are unclaimed; NULL: they are not */
+    uint64_t recheck_ms; /* when to find out whether they still are; 0: never */
     struct ledger_check check;
 };
 
@@ -36,6 +38,8 @@ void bar_recorder_note(struct node *node, struct engine_batch *batch, struct sli
 void bar_recorder_poll(struct node *node);
 /* Forgets a failure, whose cause may be gone. */
 void bar_recorder_retry(struct node *node);
+/* What an operator must correct about the destination; "": nothing. */
+const char *bar_recorder_problem(const struct node *node);
 /* For a node that drains. False: it should wait, and ask again. */
 bool bar_recorder_finish(struct node *node);
 

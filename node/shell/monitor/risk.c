@@ -126,8 +126,8 @@ json_t *risk_report(struct risk *risk, struct node *node)
     }
     risk_tick(risk, node);
     const bool has_warning = *risk->backup_warning != '\0';
-    const char *failure =
-        risk->backup_failed_ms > risk->backup_ms ? risk->backup_failure : node->bars.problem;
+    const char *failure = risk->backup_failed_ms > risk->backup_ms ? risk->backup_failure
+                                                                   : bar_recorder_problem(node);
     const bool has_failed = *failure != '\0';
     const struct slice erasure_failure = slice_of_text(node->erase.batch_problem);
     json_t *report = json_pack(

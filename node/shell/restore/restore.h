@@ -18,6 +18,13 @@
 
 #include "node/shell/config/config.h"
 
+/* What the operator says of a restored cluster that has left unclaimed entries (bar_ledger.h). */
+enum earlier_restore : uint8_t {
+    EARLIER_RESTORE_UNKNOWN,
+    EARLIER_RESTORE_REAL,
+    EARLIER_RESTORE_TRIAL,
+};
+
 struct restore_options {
     const struct config *config;
     const char *backup;   /* the folder that `columbactl backup` was given */
@@ -26,7 +33,9 @@ struct restore_options {
     bool rebuilds;        /* one node of a cluster that goes on: what came later is the others' */
     bool accepts_new_key; /* the cluster key may differ from the backup's */
     bool lacks_ledger;    /* go on if the ledger that the backup names is missing */
-    struct log *log;      /* how far it is */
+    bool accepts_old_ledger; /* go on if only a copy of it is left */
+    enum earlier_restore earlier_restore;
+    struct log *log; /* how far it is */
 };
 
 /* ERR_WRONG_CLUSTER, ERR_NEWER_FORMAT, ERR_CORRUPT, ERR_NOT_FOUND, ERR_DISK_FULL, …: out_text

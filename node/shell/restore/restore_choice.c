@@ -11,8 +11,8 @@
 #include "base/log.h"
 #include "node/core/core.h"
 #include "node/shell/backup/manifest.h"
-#include "node/shell/backup/snapshots.h"
 #include "node/shell/os/path.h"
+#include "node/shell/restore/restore_ledger.h"
 #include "trust/identity.h"
 
 __attribute__((format(printf, 3, 4))) static enum columba_error choice_fail(
@@ -165,144 +165,6 @@ static void choice_tell(const struct restore_choice *choice)
     }
 }
 
-/* The time before which the part has everything. That of an undated snapshot is not known. */
-static uint64_t complete_until_ms(const json_t *manifest)
-{
-    const bool is_undated =
-        json_string_length(json_object_get(manifest, "store")) == 0 &&
-        json_object_get(json_object_get(manifest, "record"), SNAPSHOT_TIME) == NULL;
-    return is_undated ? 0 : manifest_number(manifest, "taken_ms");
-}
-
-/* A snapshot's backup, like one made with --to, is in a folder below the one with the ledger. The
- * root itself is the result if it was copied away from there. */
-static void ledger_locate(const struct restore_choice *choice, char out_folder[PATH_MAX])
-{
-    char below[PATH_MAX];
-    const json_t *manifest = json_object_get(json_array_get(choice->set.members, 0), "manifest");
-    const char *folder = json_string_value(json_object_get(manifest, "subfolder"));
-    path_print(below, "/%s%s", folder != NULL ? "" : "snapshot-",
-               folder != NULL ? folder : json_string_value(json_object_get(manifest, "label")));
-    path_print(out_folder, "%s", choice->root);
-    const size_t size = strlen(out_folder);
-    if (size > strlen(below) && strcmp(out_folder + size - strlen(below), below) == 0) {
-        out_folder[size - strlen(below)] = '\0';
-    }
-}
-
-enum { LEDGER_PLACES = 3 };
-
-static bool ledger_is_found(struct s3 *s3, const char *const folders[LEDGER_PLACES], const char *id)
-{
-    for (size_t i = 0; i < LEDGER_PLACES; i++) {
-        if (*folders[i] != '\0' && ledger_has_id(s3, folders[i], id)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* Counts the parts that name a ledger, and those of them whose ledger is there. */
-static size_t ledgers_count(struct s3 *s3, const char *const folders[LEDGER_PLACES],
-                            const json_t *parts, size_t *out_found)
-{
-    const json_t *before = NULL;
-    bool is_found = false;
-    size_t named = 0;
-    *out_found = 0;
-    for (size_t i = 0; i < json_array_size(parts); i++) {
-        const json_t *id =
-            json_object_get(json_object_get(json_array_get(parts, i), "manifest"), "ledger");
-        if (!json_is_string(id)) {
-            continue;
-        }
-        if (!json_equal(id, before)) {
-            is_found = ledger_is_found(s3, folders, json_string_value(id));
-        }
-        before = id;
-        named++;
-        *out_found += is_found;
-    }
-    return named;
-}
-
-/* A backup of 0.6.0 or earlier names no ledger, but a newer one beside it shows that there is one.
- */
-static bool ledger_is_missing(const struct restore_choice *choice,
-                              const char *const folders[LEDGER_PLACES])
-{
-    char unlisted[MANIFEST_TEXT_BYTES];
-    size_t found;
-    size_t named = ledgers_count(choice->s3, folders, choice->set.members, &found);
-    if (named > 0) {
-        return found < named;
-    }
-    json_t *parts = backup_parts_list(choice->s3, choice->root, unlisted);
-    named = ledgers_count(choice->s3, folders, parts, &found);
-    json_decref(parts);
-    return named > 0 && found == 0;
-}
-
-static enum columba_error ledger_require(struct restore_choice *choice,
-                                         const char *const folders[LEDGER_PLACES])
-{
-    if (!ledger_is_missing(choice, folders)) {
-        return COLUMBA_OK;
-    }
-    if (destination_has_failed(choice->s3)) {
-        return io_fail(choice, "read the ledger in", choice->root);
-    }
-    if (choice->options->lacks_ledger) {
-        log_warning(choice->options->log, "restoring",
-                    "without the ledger: repeat the erasures, bans, suspensions and unlinks that "
-                    "were made since this backup");
-        return COLUMBA_OK;
-    }
-    return choice_fail(choice, ERR_NOT_FOUND,
-                       "the backup's ledger is missing, so erased data and barred users would "
-                       "return. Copy the current folder '" LEDGER_NAME
-                       "' from the old backup_directory into %.400s; if it is lost, add "
-                       "--without-ledger",
-                       choice->root);
-}
-
-/* Only what the backup may lack: the name may have been used again since an earlier erasure. */
-static enum columba_error ledger_load(struct restore_choice *choice)
-{
-    char above[PATH_MAX];
-    ledger_locate(choice, above);
-    const char *const folders[LEDGER_PLACES] = {choice->root,
-                                                strcmp(above, choice->root) != 0 ? above : "",
-                                                choice->options->config->backup_directory};
-    uint64_t since_ms = UINT64_MAX;
-    size_t i;
-    const json_t *member;
-    json_array_foreach(choice->set.members, i, member)
-    {
-        uint64_t taken_ms = complete_until_ms(json_object_get(member, "manifest"));
-        since_ms = taken_ms < since_ms ? taken_ms : since_ms;
-    }
-    since_ms = choice->options->until_ms != 0 ? choice->options->until_ms : since_ms;
-    for (i = 0; i < sizeof folders / sizeof *folders; i++) {
-        if (*folders[i] != '\0' &&
-            !erasure_ledger_load(&choice->erasures, choice->s3, folders[i], since_ms)) {
-            return io_fail(choice, "read the erasures in", folders[i]);
-        }
-        if (*folders[i] != '\0' &&
-            !bar_ledger_load(&choice->bars, choice->s3, folders[i], since_ms)) {
-            return io_fail(choice, "read the ledger in", folders[i]);
-        }
-    }
-    if (choice->erasures.count > 0) {
-        log_info(choice->options->log, "restoring", "omitting what was erased since this backup");
-    }
-    if (choice->bars.count > 0) {
-        log_info(choice->options->log, "restoring",
-                 "repeating the bans, suspensions and unlinks since this backup");
-    }
-    return ledger_require(choice, folders);
-}
-
 static enum columba_error set_find(struct restore_choice *choice)
 {
     const struct restore_options *options = choice->options;
@@ -337,7 +199,7 @@ enum columba_error restore_choice_make(struct restore_choice *choice)
     if (error == COLUMBA_OK && options->rebuilds) {
         error = age_check(choice);
     }
-    return error == COLUMBA_OK ? ledger_load(choice) : error;
+    return error == COLUMBA_OK ? restore_ledger_load(choice) : error;
 }
 
 enum columba_error restore_choice_skip(struct restore_choice *choice, size_t index,

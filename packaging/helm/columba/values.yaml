@@ -169,6 +169,10 @@ restore:
   until: ""
   # Lets the scheduled backups continue in the old cluster's destination. Set it only if the old cluster is gone.
   takeOver: false
+  # Set these only when a failed restore asks for the option of the same name. earlierRestore is real or trial.
+  acceptOldLedger: false
+  withoutLedger: false
+  earlierRestore: ""
 
 ingress:
   # Empty: no Ingress.

@@ -56,6 +56,15 @@ spec:
         - {{ include "columba.literal" (printf "--%s=%s" $option $value) }}
         {{- end }}
         {{- end }}
+        {{- if $.Values.restore.acceptOldLedger }}
+        - --accept-old-ledger
+        {{- end }}
+        {{- if $.Values.restore.withoutLedger }}
+        - --without-ledger
+        {{- end }}
+        {{- with $.Values.restore.earlierRestore }}
+        - --earlier-restore={{ . }}
+        {{- end }}
   {{- end }}
   containers:
     - name: node
