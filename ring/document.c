@@ -44,7 +44,7 @@ static void factors_encode(const struct topology_factor_spec *factors, uint32_t 
 static uint8_t format_of(const struct topology_spec *spec)
 {
     for (uint32_t i = 0; i < spec->other_count; i++) {
-        if (spec->others[i].created_ms != 0) {
+        if (spec->others[i].created_ms != 0 || spec->others[i].reused_ms != 0) {
             return DOCUMENT_FORMAT;
         }
     }
@@ -65,6 +65,8 @@ static void others_encode(const struct topology_spec *spec, uint8_t format, stru
         factors_encode(keyspace->factors, keyspace->factor_count, writer);
         if (format > DOCUMENT_FORMAT_MIN) {
             writer_varint(writer, keyspace->created_ms);
+            writer_varint(writer, keyspace->reused_ms);
+            writer_varint(writer, keyspace->reclaimed_ms);
         }
     }
 }
@@ -219,7 +221,11 @@ static bool others_decode(struct reader *reader, uint8_t format, struct arena *a
         if (!factors_decode(reader, arena, &others[i].factors, &others[i].factor_count)) {
             return false;
         }
-        others[i].created_ms = format > DOCUMENT_FORMAT_MIN ? reader_varint(reader) : 0;
+        if (format > DOCUMENT_FORMAT_MIN) {
+            others[i].created_ms = reader_varint(reader);
+            others[i].reused_ms = reader_varint(reader);
+            others[i].reclaimed_ms = reader_varint(reader);
+        }
     }
     spec->others = others;
     spec->other_count = count;

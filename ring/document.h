@@ -14,9 +14,9 @@
  *   of the others: [greatest number ever u16][keyspaces u16]
  *                  ([name sized][number u16][read u8][write u8][retention varint]
  *                   [factors u8; 0: those of the default one]([data centre sized] as above)*
- *                   in format 6: [created varint])*
+ *                   in format 6: [created varint][reused varint][reclaimed varint])*
  *
- * A document in which no keyspace has a time of creation is written in format 5.
+ * A document in which no keyspace has any of these times is written in format 5.
  */
 #ifndef COLUMBA_RING_DOCUMENT_H
 #define COLUMBA_RING_DOCUMENT_H

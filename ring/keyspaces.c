@@ -102,6 +102,10 @@ static enum columba_error alter(const struct topology *now, const struct ring_ch
         memcpy(others, spec->others, spec->other_count * sizeof(*others));
         changes = is_changed(change, &others[at].read_consistency, &others[at].write_consistency,
                              &others[at].retention_s);
+        if (change->reclaimed_ms != 0 && keyspace_awaits_reclaim(&others[at])) {
+            others[at].reclaimed_ms = change->reclaimed_ms;
+            changes = true;
+        }
         spec->others = others;
     }
     const uint16_t place = is_default ? 0 : (uint16_t)(at + 1);

@@ -18,4 +18,9 @@ enum columba_error keyspaces_change(const struct topology *now, const struct rin
 void keyspaces_name_all(const struct topology *topology, struct slice unknown,
                         struct topology_problem *out_text);
 
+static inline bool keyspace_awaits_reclaim(const struct topology_keyspace *keyspace)
+{
+    return keyspace->reused_ms != 0 && keyspace->reclaimed_ms == 0;
+}
+
 #endif

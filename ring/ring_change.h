@@ -74,6 +74,8 @@ struct ring_change {
     uint32_t retention_s;
     bool is_restored;    /* KEYSPACE_CREATE: so the ring may have forgotten a drop */
     uint64_t created_ms; /* KEYSPACE_CREATE: the Unix time now; 0: it cannot be stored yet */
+    uint64_t
+        reclaimed_ms; /* KEYSPACE_ALTER: the Unix time now, if its name's reuse has no end yet */
 };
 
 /* The next version. What it consists of lies in the arena and in `now`. ERR_INVALID, or

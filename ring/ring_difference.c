@@ -130,6 +130,9 @@ static void keyspaces_tell(const struct topology *before, const struct topology 
             say(text, is->name,
                 was == NULL ? " is a new keyspace" : " has a new consistency or retention");
         }
+        if (was != NULL && was->reclaimed_ms != is->reclaimed_ms) {
+            say(text, is->name, " accepts new identities again");
+        }
         if (was != NULL && is->factor_count > 0) {
             factors_tell(topology_of_keyspace(before, is->number),
                          topology_of_keyspace(after, is->number), is->name, text);

@@ -93,6 +93,10 @@ struct topology_keyspace {
     const struct topology_factor_spec *factors; /* its own; in a topology, for each data centre */
     uint32_t factor_count;                      /* 0: it has the cluster's */
     uint64_t created_ms; /* Unix time; 0: no keyspace was dropped before, or it is not known */
+    /* Of one that was restored after its name had gone to another: from when, and until when.
+     * Certificates of that time are the other's. The end is 0 until the restored cluster runs. */
+    uint64_t reused_ms;
+    uint64_t reclaimed_ms;
 };
 
 /* The default one, whose factors are the cluster's. `since` and `is_changing` are of anybody's. */

@@ -335,11 +335,12 @@ bool certificate_opens(const struct certificate *certificate, struct slice keysp
              scope_opens(certificate->issuer_scope, keyspace, is_default)));
 }
 
-bool certificate_predates(const struct certificate *certificate, uint64_t created_ms)
+bool certificate_is_from(const struct certificate *certificate, uint64_t from_ms, uint64_t until_ms)
 {
-    return (scope_is_named(certificate->scope) && certificate->issued_ms < created_ms) ||
-           (scope_is_named(certificate->issuer_scope) &&
-            certificate->issuer_issued_ms < created_ms);
+    return (scope_is_named(certificate->scope) && certificate->issued_ms >= from_ms &&
+            certificate->issued_ms < until_ms) ||
+           (scope_is_named(certificate->issuer_scope) && certificate->issuer_issued_ms >= from_ms &&
+            certificate->issuer_issued_ms < until_ms);
 }
 
 struct id certificate_subject(enum certificate_kind kind, struct slice name)

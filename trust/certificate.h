@@ -105,8 +105,10 @@ uint64_t certificate_scope(struct slice keyspace);
 /* Whether a checked certificate, and its issuer's, are valid in the keyspace of this name. */
 bool certificate_opens(const struct certificate *certificate, struct slice keyspace,
                        bool is_default);
-/* Whether it, or its issuer's, was issued for one named keyspace before that time. */
-bool certificate_predates(const struct certificate *certificate, uint64_t created_ms);
+/* Whether it, or its issuer's, was issued for one named keyspace at or after `from_ms`, and before
+ * `until_ms`. */
+bool certificate_is_from(const struct certificate *certificate, uint64_t from_ms,
+                         uint64_t until_ms);
 /* The id that stands for a name. */
 struct id certificate_subject(enum certificate_kind kind, struct slice name);
 

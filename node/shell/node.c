@@ -491,6 +491,7 @@ static void sweep_fired(uv_timer_t *timer)
     progress_look(node);
     repair_look(node);
     mending_look(node);
+    ring_names_reclaim(node);
     ring_proposal_look(node);
     ring_look(node);
     erase_poll(node);

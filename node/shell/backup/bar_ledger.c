@@ -144,6 +144,36 @@ static bool bars_write(struct s3 *s3, const struct bar_entry *entry, const struc
     return file_create(s3, unix_ms, name, file_make_of(entry->bars, entry->count));
 }
 
+static bool keyspace_write(struct s3 *s3, const struct dated_keyspace *keyspace,
+                           const struct id *unclaimed_by)
+{
+    char name[FILE_NAME_BYTES];
+    file_name_print(name, unclaimed_by, keyspace->created_ms, keyspace->scope);
+    return file_create(s3, keyspace->created_ms, name,
+                       json_pack("{s:i, s:[], s:[I, I]}", "format", BARS_FORMAT, "rows", "keyspace",
+                                 (json_int_t)keyspace->scope, (json_int_t)keyspace->created_ms));
+}
+
+/* They are written oldest first, so this usually takes one request. */
+size_t bar_ledger_keyspaces_known(struct s3 *s3, const struct dated_keyspace *keyspaces,
+                                  size_t count)
+{
+    for (; count > 0; count--) {
+        char day[PATH_MAX];
+        char path[PATH_MAX];
+        char name[FILE_NAME_BYTES];
+        struct stored_file stored;
+        const struct dated_keyspace *keyspace = &keyspaces[count - 1];
+        ledger_day_print(day, s3->config->backup_directory, keyspace->created_ms);
+        file_name_print(name, nullptr, keyspace->created_ms, keyspace->scope);
+        path_print(path, "%s/%s", day, name);
+        if (destination_stat(s3, path, &stored)) {
+            break;
+        }
+    }
+    return count;
+}
+
 enum columba_error bar_ledger_record(struct s3 *s3, struct ledger_check *check,
                                      const struct bar_entry *entry, char *out_text)
 {
@@ -153,7 +183,10 @@ enum columba_error bar_ledger_record(struct s3 *s3, struct ledger_check *check,
         return ERR_IO;
     }
     const struct id *unclaimed_by = refusal != nullptr ? &entry->directory : nullptr;
-    const bool is_recorded = entry->count == 0 || bars_write(s3, entry, unclaimed_by);
+    bool is_recorded = entry->count == 0 || bars_write(s3, entry, unclaimed_by);
+    for (size_t i = 0; is_recorded && i < entry->keyspace_count; i++) {
+        is_recorded = keyspace_write(s3, &entry->keyspaces[i], unclaimed_by);
+    }
     if (!is_recorded) {
         *check = (struct ledger_check){}; /* it may have been unable to read, too */
         (void)snprintf(out_text, TASK_TEXT_BYTES,
@@ -205,6 +238,19 @@ static bool bar_add(struct bar_ledger *ledger, const json_t *pair)
     return true;
 }
 
+static bool keyspace_add(struct bar_ledger *ledger, json_t *pair)
+{
+    if (!json_is_integer(json_array_get(pair, 0)) || !json_is_integer(json_array_get(pair, 1))) {
+        errno = EBADMSG;
+        return false;
+    }
+    if (ledger->keyspaces == nullptr) {
+        ledger->keyspaces = json_array();
+    }
+    errno = ENOMEM;
+    return json_array_append(ledger->keyspaces, pair) == 0;
+}
+
 static bool file_load(struct bar_ledger *ledger, struct s3 *s3, const char *path)
 {
     json_error_t problem;
@@ -215,6 +261,8 @@ static bool file_load(struct bar_ledger *ledger, struct s3 *s3, const char *path
     for (size_t i = 0; is_loaded && i < json_array_size(rows); i++) {
         is_loaded = bar_add(ledger, json_array_get(rows, i));
     }
+    json_t *keyspace = json_object_get(file, "keyspace");
+    is_loaded = is_loaded && (keyspace == nullptr || keyspace_add(ledger, keyspace));
     json_decref(file);
     return is_loaded;
 }
@@ -340,8 +388,23 @@ const struct bar *bar_ledger_find(const struct bar_ledger *ledger, struct slice 
                : bsearch(&key, ledger->all, ledger->count, sizeof(*ledger->all), key_compare);
 }
 
+uint64_t bar_ledger_reuse_ms(const struct bar_ledger *ledger, uint64_t scope, uint64_t after_ms)
+{
+    uint64_t first_ms = 0;
+    for (size_t i = 0; i < json_array_size(ledger->keyspaces); i++) {
+        const json_t *pair = json_array_get(ledger->keyspaces, i);
+        const uint64_t created_ms = (uint64_t)json_integer_value(json_array_get(pair, 1));
+        if ((uint64_t)json_integer_value(json_array_get(pair, 0)) == scope &&
+            created_ms > after_ms && (first_ms == 0 || created_ms < first_ms)) {
+            first_ms = created_ms;
+        }
+    }
+    return first_ms;
+}
+
 void bar_ledger_clear(struct bar_ledger *ledger)
 {
+    json_decref(ledger->keyspaces);
     free(ledger->all);
     *ledger = (struct bar_ledger){};
 }

@@ -8,6 +8,9 @@
  * Each row holds only the cells of the bar, with their write timestamps. A restore merges them as a
  * repair would, so the newest decision wins, and an entry may be repeated or come in any order.
  *
+ * A keyspace that may have the name of a dropped one (topology.h) has a file without rows, and with
+ * "keyspace": [scope, created_ms]. The same two numbers are the time and the end of its name.
+ *
  * A restored cluster that has not taken the destination over writes unclaimed files, because it may
  * be a trial or the real successor. A restore decides which (bar_selection).
  */
@@ -34,11 +37,18 @@ static inline struct slice bar_row(const struct bar *bar)
 /* False: the valid row, or mutation, sets and lifts no bar. A ban loses the user's name. */
 bool bar_of_row(struct slice key, struct slice row, struct bar *out_bar);
 
+/* By the hash that certificates have of its name. */
+struct dated_keyspace {
+    uint64_t scope;
+    uint64_t created_ms;
+};
+
 /* Zero is an empty one. */
 struct bar_ledger {
     struct bar *all; /* ascending by key, each key once */
     size_t count;
     size_t capacity;
+    json_t *keyspaces;    /* [[scope, created_ms], …]; NULL: none */
     uint64_t newest_ms;   /* of the files that were loaded */
     uint64_t left_out_ms; /* of the newest unclaimed file that no rule has decided; 0: none */
 };
@@ -48,9 +58,14 @@ struct bar_entry {
     struct id directory; /* the node's */
     const struct bar *bars;
     size_t count;
+    const struct dated_keyspace *keyspaces; /* oldest first */
+    size_t keyspace_count;
 };
 
-/* Durably. ERR_IO: out_text (TASK_TEXT_BYTES) says why. Without bars it only checks that it may.
+/* How many of the keyspaces, from the oldest on, the ledger in backup_directory has. */
+size_t bar_ledger_keyspaces_known(struct s3 *s3, const struct dated_keyspace *keyspaces,
+                                  size_t count);
+/* Durably. ERR_IO: out_text (TASK_TEXT_BYTES) says why. An empty entry only checks that it may.
  * The file is unclaimed if this leaves check->successor_refusal set. */
 enum columba_error bar_ledger_record(struct s3 *s3, struct ledger_check *check,
                                      const struct bar_entry *entry, char *out_text);
@@ -68,6 +83,8 @@ struct bar_selection {
                                    const struct bar_selection *selection);
 /* NULL: the row has none. */
 const struct bar *bar_ledger_find(const struct bar_ledger *ledger, struct slice key);
+/* When a keyspace with that scope was first created after `after_ms`. 0: none was. */
+uint64_t bar_ledger_reuse_ms(const struct bar_ledger *ledger, uint64_t scope, uint64_t after_ms);
 void bar_ledger_clear(struct bar_ledger *ledger);
 
 #endif

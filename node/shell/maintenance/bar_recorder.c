@@ -7,8 +7,10 @@
 #include "base/cursor.h"
 #include "node/core/machine/recovery.h"
 #include "node/shell/backup/bar_ledger.h"
+#include "node/shell/backup/manifest.h"
 #include "node/shell/maintenance/job.h"
 #include "node/shell/node.h"
+#include "trust/certificate.h"
 
 /* In one file of the ledger, which a restore reads whole. */
 constexpr size_t BARS_MAX = 1024;
@@ -22,6 +24,8 @@ struct recording {
     uint64_t from;
     bool checks_claim;
     struct id directory;
+    size_t keyspace_count;
+    struct dated_keyspace keyspaces[KEYSPACES_MAX];
     size_t count;
     uint64_t sequences[BARS_MAX];
     struct bar bars[BARS_MAX];
@@ -101,13 +105,17 @@ static enum columba_error recording_run(struct job *job)
         job_say(job, error_text(error));
         return error;
     }
-    if (recording->count == 0 && !recording->checks_claim) {
-        return COLUMBA_OK;
-    }
     struct s3 s3 = {.config = node->config, .pace = job_goes_on, .context = job};
-    const struct bar_entry entry = {
-        .directory = recording->directory, .bars = recording->bars, .count = recording->count};
-    error = bar_ledger_record(&s3, &node->bars.check, &entry, job->text);
+    const size_t known =
+        bar_ledger_keyspaces_known(&s3, recording->keyspaces, recording->keyspace_count);
+    const struct bar_entry entry = {.directory = recording->directory,
+                                    .bars = recording->bars,
+                                    .count = recording->count,
+                                    .keyspaces = recording->keyspaces + known,
+                                    .keyspace_count = recording->keyspace_count - known};
+    if (entry.count + entry.keyspace_count > 0 || recording->checks_claim) {
+        error = bar_ledger_record(&s3, &node->bars.check, &entry, job->text);
+    }
     s3_clear(&s3);
     return s3.is_cancelled ? ERR_CANCELLED : error;
 }
@@ -187,6 +195,23 @@ static bool is_behind(const struct node *node)
     return has_ledger(node) && (!recorder->has_begun || recorder->recorded < recorder->queued);
 }
 
+/* Each new ring begins a new start. Keyspaces that a restore has brought are not news. */
+static void keyspaces_collect(const struct node *node, struct recording *recording)
+{
+    const uint64_t restored_ms =
+        manifest_number(json_object_get(node->directory.record, "restored"), "at_ms");
+    COLUMBA_ASSERT(node->topology->keyspace_count <= KEYSPACES_MAX);
+    recording->keyspace_count = 0;
+    for (uint16_t i = 0; !node->bars.has_begun && i < node->topology->keyspace_count; i++) {
+        const struct topology_keyspace *keyspace = &node->topology->keyspaces[i];
+        if (keyspace->created_ms > restored_ms) {
+            recording->keyspaces[recording->keyspace_count] = (struct dated_keyspace){
+                .scope = certificate_scope(keyspace->name), .created_ms = keyspace->created_ms};
+            recording->keyspace_count++;
+        }
+    }
+}
+
 /* Without memory, a later poll tries again. */
 static void recording_start(struct node *node)
 {
@@ -200,6 +225,7 @@ static void recording_start(struct node *node)
     const bool is_restored = json_object_get(node->directory.record, "restored") != nullptr;
     recording->checks_claim = (!node->bars.has_begun && is_restored) || node->bars.recheck_ms != 0;
     recording->directory = node->directory.identity.id;
+    keyspaces_collect(node, recording);
     node->bars.is_running =
         job_start(node, TASK_NONE, recording_run, recording, nullptr, recording_done) != nullptr;
     if (!node->bars.is_running) {

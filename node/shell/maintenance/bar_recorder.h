@@ -7,6 +7,8 @@
  * an import. A job then writes the queue to the ledger, and the entries are removed. So a crash can
  * only repeat an entry, and a destination that is down delays no ban. A node that stops in order
  * waits for the job, unless the job fails.
+ *
+ * The first job of a start also records the ring's keyspaces that may reuse a dropped one's name.
  */
 #ifndef COLUMBA_NODE_SHELL_BAR_RECORDER_H
 #define COLUMBA_NODE_SHELL_BAR_RECORDER_H

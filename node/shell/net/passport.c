@@ -391,9 +391,15 @@ const char *passport_keyspace_flaw(struct node *node, const struct stream *strea
         return "the certificate, or its issuer's, is valid only in the default keyspace: have one "
                "issued with --keyspace";
     }
-    if (found != NULL && certificate_predates(certificate, found->created_ms)) {
+    if (found != NULL && certificate_is_from(certificate, 0, found->created_ms)) {
         return "the certificate, or its issuer's, is older than this keyspace, and may be for a "
                "dropped one of the same name: have a new one issued";
+    }
+    if (found != NULL && found->reused_ms != 0 &&
+        certificate_is_from(certificate, found->reused_ms,
+                            found->reclaimed_ms != 0 ? found->reclaimed_ms : UINT64_MAX)) {
+        return "this keyspace was restored, and the certificate, or its issuer's, is from the time "
+               "when another one had its name: have a new one issued";
     }
     if (!opens && found != NULL) {
         unscoped_warn(node, certificate, keyspace);

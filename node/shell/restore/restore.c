@@ -418,8 +418,9 @@ enum columba_error restore_run(const struct restore_options *options, char *out_
         error = cluster_init(&restore.cluster, options->config, slice_of(NULL, 0), out_text);
     }
     if (error == COLUMBA_OK) {
-        restore.ring =
-            (struct restore_ring){.configured = restore.cluster.topology, .log = options->log};
+        restore.ring = (struct restore_ring){.configured = restore.cluster.topology,
+                                             .log = options->log,
+                                             .ledger = &restore.choice.bars};
         error = data_make_repeatedly(&restore);
         restore_ring_clear(&restore.ring);
         cluster_clear(&restore.cluster);

@@ -1,5 +1,7 @@
 #include "node/shell/restore/restore_ring.h"
 
+#include <sys/param.h>
+
 #include "node/core/coordinator/register_state.h"
 #include "node/shell/ring/cluster.h"
 #include "node/store/row/key.h"
@@ -8,6 +10,7 @@
 #include "ring/document.h"
 #include "ring/factors.h"
 #include "ring/token.h"
+#include "trust/certificate.h"
 
 static struct row_key ring_row(void)
 {
@@ -44,6 +47,23 @@ static enum columba_error ring_find(const json_t *members, struct ring_record *n
     return COLUMBA_OK;
 }
 
+/* A keyspace has one such period, so a second one extends the first. */
+static void reuse_note(const struct restore_ring *ring, struct topology_keyspace *keyspace)
+{
+    const uint64_t reused_ms =
+        bar_ledger_reuse_ms(ring->ledger, certificate_scope(keyspace->name),
+                            MAX(keyspace->created_ms, keyspace->reclaimed_ms));
+    if (reused_ms == 0) {
+        return;
+    }
+    keyspace->reused_ms = keyspace->reused_ms != 0 ? keyspace->reused_ms : reused_ms;
+    keyspace->reclaimed_ms = 0;
+    log_warning(ring->log, "restoring",
+                "a later keyspace had the name %.*s: the restored one rejects the identities that "
+                "were issued for that name since. Issue new ones once the cluster is up",
+                (int)keyspace->name.size, (const char *)keyspace->name.data);
+}
+
 /* Factors of its own a keyspace keeps where the new cluster has the nodes for them. NULL: no
  * memory. */
 static struct topology_keyspace *keyspaces_fit(const struct restore_ring *ring,
@@ -54,6 +74,7 @@ static struct topology_keyspace *keyspaces_fit(const struct restore_ring *ring,
     for (uint32_t i = 0; others != NULL && i < old->other_count; i++) {
         struct topology_problem problem;
         others[i] = old->others[i];
+        reuse_note(ring, &others[i]);
         if (factors_check_new(ring->configured, others[i].factors, others[i].factor_count,
                               &problem) != COLUMBA_OK) {
             log_warning(ring->log, "replication",

@@ -8,14 +8,16 @@
 #include <jansson.h>
 
 #include "base/log.h"
+#include "node/shell/backup/bar_ledger.h"
 #include "node/shell/storage/ring_record.h"
 #include "node/store/engine/engine.h"
 #include "ring/topology.h"
 
-/* Set the first two fields. */
+/* Set the first three fields. */
 struct restore_ring {
     const struct topology *configured;
     struct log *log;
+    const struct bar_ledger *ledger;
     struct ring_record old;    /* the newest that the backup has shown */
     struct ring_record record; /* to begin with; empty: the configuration's */
     struct topology *topology; /* of `record` */

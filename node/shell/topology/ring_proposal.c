@@ -9,6 +9,7 @@
 #include "node/shell/node.h"
 #include "node/shell/topology/ring_absence.h"
 #include "ring/document.h"
+#include "ring/keyspaces.h"
 #include "ring/placement.h"
 
 #define ARENA_BYTES (32u * MIB)
@@ -429,6 +430,22 @@ static void own_propose(struct node *node, const struct ring_change *change)
     const uint64_t failed_ms = node->proposal.failed_ms;
     if (failed_ms == 0 || node_now_ms(node) >= failed_ms + PAUSE_MS) {
         ring_propose(node, change, NULL);
+    }
+}
+
+/* Nodes restore at different times, so they have to agree afterwards on when the reuse ended. */
+void ring_names_reclaim(struct node *node)
+{
+    if (node->mode != NODE_NORMAL || !node->clock_watch.is_confirmed) {
+        return;
+    }
+    for (uint16_t i = 0; i < node->topology->keyspace_count; i++) {
+        const struct topology_keyspace *keyspace = &node->topology->keyspaces[i];
+        if (keyspace_awaits_reclaim(keyspace) && node->proposal.state == PROPOSAL_IDLE) {
+            own_propose(node, &(struct ring_change){.kind = RING_KEYSPACE_ALTER,
+                                                    .name = keyspace->name,
+                                                    .reclaimed_ms = node->turn.unix_ms});
+        }
     }
 }
 

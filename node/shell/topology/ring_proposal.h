@@ -78,5 +78,7 @@ static inline bool ring_is_proposing(const struct ring_proposal *proposal)
 void ring_answered(struct node *node, const struct message *message);
 /* Once a second: what is left open is looked after. */
 void ring_proposal_look(struct node *node);
+/* Once a second: lets a restored keyspace whose name was reused accept new certificates again. */
+void ring_names_reclaim(struct node *node);
 
 #endif

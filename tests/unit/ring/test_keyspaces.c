@@ -204,7 +204,7 @@ static void only_one_that_follows_a_drop_is_dated(void **state)
     topology = changed(changed(topology, &drop), &create);
     const struct slice written = document_into(topology, bytes);
     assert_int_equal(written.data[0], 6);
-    assert_memory_equal(written.data + written.size - 2, "\xac\x02", 2);
+    assert_memory_equal(written.data + written.size - 4, "\xac\x02\0\0", 4);
     struct topology_spec read;
     assert_int_equal(document_decode(written, &arena, &read), COLUMBA_OK);
     assert_int_equal(read.others[0].created_ms, 300);

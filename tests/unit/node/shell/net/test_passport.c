@@ -9,6 +9,8 @@
 #include "tests/unit/support/trust_cast.h"
 
 static constexpr uint64_t CREATED_MS = 5000;
+static constexpr uint64_t REUSED_MS = 7000;
+static constexpr uint64_t RECLAIMED_MS = 9000;
 static constexpr size_t KEYSPACES = 3;
 
 /* `keyspace`: "" for none, "*" for all. */
@@ -45,6 +47,12 @@ static const struct row rows[] = {
     {CERTIFICATE_USER, {"again", CREATED_MS}, {"*", 1}, "--+", "--+"},
     {CERTIFICATE_USER, {"", CREATED_MS}, {"again", 1}, "---", "---"},
     {CERTIFICATE_USER, {"", CREATED_MS}, {"again", CREATED_MS}, "--+", "--+"},
+    {CERTIFICATE_USER, {"again", REUSED_MS - 1}, {}, "--+", "--+"},
+    {CERTIFICATE_USER, {"again", REUSED_MS}, {}, "---", "---"},
+    {CERTIFICATE_USER, {"again", RECLAIMED_MS - 1}, {}, "---", "---"},
+    {CERTIFICATE_USER, {"again", RECLAIMED_MS}, {}, "--+", "--+"},
+    {CERTIFICATE_USER, {"", RECLAIMED_MS}, {"again", REUSED_MS}, "---", "---"},
+    {CERTIFICATE_SERVICE, {"*", REUSED_MS}, {}, "+++", "+++"},
 };
 
 static struct identity issue(const struct identity *signer, enum certificate_kind kind,
@@ -88,7 +96,11 @@ static void assert_opens(const struct row *row, uint16_t origin, uint16_t active
     const struct topology_keyspace keyspaces[KEYSPACES] = {
         {.name = slice_of_text("chat")},
         {.name = slice_of_text("shop"), .number = 1},
-        {.name = slice_of_text("again"), .number = 3, .created_ms = CREATED_MS}};
+        {.name = slice_of_text("again"),
+         .number = 3,
+         .created_ms = CREATED_MS,
+         .reused_ms = REUSED_MS,
+         .reclaimed_ms = RECLAIMED_MS}};
     struct topology topology = {.keyspaces = keyspaces, .keyspace_count = KEYSPACES};
     struct log log = {.level = LOG_ERROR, .write = line_drop};
     struct channel channel = {.other = certificate_of(row)};
