@@ -134,8 +134,8 @@ static void departed_warn(struct tool *tool)
     const char *name = json_string_value(json_array_get(left, json_array_size(left) - 1));
     if (name != NULL) {
         tool_warn(tool,
-                  "nodes have left the ring, such as %s. Those that were down keep their copies, "
-                  "and all keep their snapshots: delete their data directories if they still exist",
+                  "nodes have left the ring, such as %s. Those that were down keep their copies: "
+                  "delete their data directories if they still exist",
                   name);
     }
     json_decref(topology);

@@ -4,13 +4,15 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "node/shell/backup/snapshots.h"
 #include "node/shell/os/path.h"
 #include "node/shell/os/tree.h"
 #include "node/shell/storage/node_file.h"
 
 static const char handed_over[] = "handed_over";
 /* The store is last: while it exists, the deletion is repeated. */
-static const char *const copies[] = {DIRECTORY_VERIFIED, DIRECTORY_BACKUP, "mended", "store"};
+static const char *const copies[] = {SNAPSHOTS_FOLDER, DIRECTORY_VERIFIED, DIRECTORY_BACKUP,
+                                     "mended", "store"};
 
 bool departure_note(struct node *node)
 {
@@ -47,6 +49,7 @@ bool departure_finish(const char *directory, struct log *log)
             return false;
         }
     }
-    log_info(log, "ring", "this node has handed over its data, and has deleted its store");
+    log_info(log, "ring",
+             "this node has handed over its data, and has deleted its store and snapshots");
     return true;
 }

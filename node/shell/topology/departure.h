@@ -1,5 +1,5 @@
 /*
- * No erasure reaches a node that has left the ring, so it deletes its store as its last step.
+ * No erasure reaches a node that has left the ring, so it ends by deleting its store and snapshots.
  *
  * Only a node that has handed over its data does so. One that the others removed as dead may hold
  * the only copy of acknowledged writes. node.json stays, so that a restart cannot join again.
