@@ -94,4 +94,7 @@ bool sharing_epoch_of(const struct sharing_place *place, uint64_t *out_epoch);
 /* Where the offered commits of a group are: [epoch u64][hash], with the column "by". */
 struct id sharing_commits_id(const struct id *conversation);
 
+/* In the text of a RATE_LIMITED claim, if the limit concerns only that claim's device. */
+#define SHARING_PAIR_LIMIT "limits.device_claims_per_day"
+
 #endif

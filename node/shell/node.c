@@ -202,6 +202,7 @@ static struct core_config config_for_core(struct node *node)
                                [QUOTA_CREATED] = {config->user_conversations_per_h, 0},
                                [QUOTA_INVITED] = {config->user_invitations_per_h, 0},
                                [QUOTA_CLAIMED] = {config->user_claims_per_h, 0},
+                               [QUOTA_CLAIMED_FROM] = {config->device_claims_per_day, 0},
                                [QUOTA_REPORTED] = {config->user_reports_per_h, 0}}};
     made.quotas_sparing_backends =
         (config->is_auto[CONFIG_user_conversations_per_h] ? 1U << QUOTA_CREATED : 0) |

@@ -307,6 +307,7 @@ on what each option may be.
     user_invitations_per_h: auto # 20000  # 1 to 1000000, or unlimited
     user_reports_per_h: 30  # 1 to 1000000, or unlimited
     user_claims_per_h: 20000  # 1 to 1000000, or unlimited
+    device_claims_per_day: 8  # 1 to 1000000, or unlimited
     identity_writes_per_s: 200  # 1 to 1000000, or unlimited
     identity_bytes_per_h: 2GiB  # 1B to 64GiB
     identity_bytes_per_month: 20GiB  # 1B to 64TiB

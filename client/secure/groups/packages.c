@@ -8,6 +8,7 @@
 #include "client/secure/recovery/escrow.h"
 #include "client/secure/refusal.h"
 #include "client/secure/groups/trail.h"
+#include "proto/sharing.h"
 
 /* Packages of one row. One takes some 300 bytes. */
 #define BATCH 32u
@@ -294,8 +295,10 @@ static void claim_told(struct device *device, size_t index, const struct answer 
     struct newcomer *newcomer = device->unclaimed[index];
     if (answer->error->code == COLUMBA_ERROR_RATE_LIMITED) {
         /* Others can use our allowance up, by putting us into a large group: last resorts serve. */
-        device->unclaimed_count = 0;
-        device_ask_no_more(device);
+        if (strstr(answer->error->text, SHARING_PAIR_LIMIT) == NULL) {
+            device->unclaimed_count = 0;
+            device_ask_no_more(device);
+        }
         return;
     }
     if (answer->error->code != COLUMBA_ERROR_OK) {

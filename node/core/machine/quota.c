@@ -9,9 +9,16 @@ _Static_assert(QUOTA_ENTRIES % WAYS == 0, "all of them can be used");
 #define US_PER_S 1000000u
 
 static const uint32_t periods_s[QUOTA_KINDS] = {
-    [QUOTA_USER] = 1,       [QUOTA_CONNECTION] = 1,  [QUOTA_CONVERSATION] = 1,
-    [QUOTA_MEMBER] = 60,    [QUOTA_CREATED] = 3600,  [QUOTA_INVITED] = 3600,
-    [QUOTA_CLAIMED] = 3600, [QUOTA_REPORTED] = 3600, [QUOTA_WRITTEN] = 30 * 24 * 3600,
+    [QUOTA_USER] = 1,
+    [QUOTA_CONNECTION] = 1,
+    [QUOTA_CONVERSATION] = 1,
+    [QUOTA_MEMBER] = 60,
+    [QUOTA_CREATED] = 3600,
+    [QUOTA_INVITED] = 3600,
+    [QUOTA_CLAIMED] = 3600,
+    [QUOTA_REPORTED] = 3600,
+    [QUOTA_WRITTEN] = 30 * 24 * 3600,
+    [QUOTA_CLAIMED_FROM] = 24 * 3600,
 };
 
 struct quota_entry {

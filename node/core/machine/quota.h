@@ -31,6 +31,7 @@ enum quota_of {
     QUOTA_CLAIMED,      /* an hour: attempts of a user to claim a key package */
     QUOTA_REPORTED,     /* an hour: reports that a user files */
     QUOTA_WRITTEN,      /* 30 days: KiB that a user writes */
+    QUOTA_CLAIMED_FROM, /* a day: key packages that a user claims from one device */
     QUOTA_KINDS
 };
 enum quota_measure { QUOTA_REQUESTS, QUOTA_BYTES, QUOTA_MEASURES };

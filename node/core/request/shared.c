@@ -20,7 +20,8 @@ void shared_write_admit(struct core *core, struct op *op, const struct event *ev
         admission_begin(core, op, &conversation, user, ADMIT_PRESENT, next);
         break;
     case WRITERS_CLAIMANTS:
-        if (throttle_lets_claim(core, op, user)) {
+        COLUMBA_ASSERT(event->request.message->type == MESSAGE_REGISTER_CHANGE);
+        if (throttle_lets_claim(core, op, user, &event->request.message->register_change)) {
             next(core, op);
         }
         break;

@@ -38,6 +38,7 @@ static const bool reloadable[CONFIG_OPTION_COUNT] = {
     [CONFIG_user_invitations_per_h] = true,
     [CONFIG_user_reports_per_h] = true,
     [CONFIG_user_claims_per_h] = true,
+    [CONFIG_device_claims_per_day] = true,
     [CONFIG_identity_writes_per_s] = true,
     [CONFIG_identity_bytes_per_h] = true,
     [CONFIG_identity_bytes_per_month] = true,

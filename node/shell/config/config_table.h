@@ -198,6 +198,8 @@
       "Reports per user per hour on this node.")                                                    \
     X(NUMBER, user_claims_per_h, "limits.user_claims_per_h", "20000", 1, 1000000, CONFIG_UNLIMITED, \
       "Key package claims per user per hour. Adding a device to an encrypted conversation takes about two. Beyond the limit, devices are added with their last-resort packages.") \
+    X(NUMBER, device_claims_per_day, "limits.device_claims_per_day", "8", 1, 1000000, CONFIG_UNLIMITED, \
+      "Key packages that one user may claim from one device per day on this node. Beyond the limit, that user adds the device with its last-resort package, and the rest stay for others.") \
     X(NUMBER, identity_writes_per_s, "limits.identity_writes_per_s", "200", 1, 1000000, CONFIG_UNLIMITED, \
       "Average writes of any kind per second in one user's own requests to this node, with bursts of ten seconds' worth. A user's own requests are those with the user's identity, or with `as_user`.") \
     X(BYTES, identity_bytes_per_h, "limits.identity_bytes_per_h", "2GiB", 1, 64 * CONFIG_GIB, CONFIG_UNLIMITED, \

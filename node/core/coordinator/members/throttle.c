@@ -6,6 +6,7 @@
 #include "node/core/coordinator/members/admission.h"
 #include "node/core/machine/answer.h"
 #include "node/core/state.h"
+#include "proto/sharing.h"
 
 static const char *const refusals[QUOTA_KINDS] = {
     [QUOTA_CONVERSATION] =
@@ -18,6 +19,8 @@ static const char *const refusals[QUOTA_KINDS] = {
         "this user has added too many members in an hour (limits.user_invitations_per_h)",
     [QUOTA_CLAIMED] =
         "this user has claimed too many key packages in an hour (limits.user_claims_per_h)",
+    [QUOTA_CLAIMED_FROM] =
+        "this user has claimed too many of one device's key packages (" SHARING_PAIR_LIMIT ")",
     [QUOTA_REPORTED] =
         "this user has filed too many reports in an hour (limits.user_reports_per_h)",
 };
@@ -70,10 +73,16 @@ bool throttle_lets_invite(struct core *core, struct op *op, const struct id *use
     return costs_take(core, op, costs, 2);
 }
 
-bool throttle_lets_claim(struct core *core, struct op *op, const struct id *user)
+/* A claimant learns the revision from an attempt at revision 0, which can succeed only once for a
+ * device. Counting it would halve what honest users get. */
+bool throttle_lets_claim(struct core *core, struct op *op, const struct id *user,
+                         const struct message_register_change *claim)
 {
-    const struct quota_cost cost = {QUOTA_CLAIMED, key_of(user, core->config.seed), 1};
-    return costs_take(core, op, &cost, 1);
+    const uint64_t who = key_of(user, core->config.seed);
+    const struct quota_cost costs[] = {
+        {QUOTA_CLAIMED, who, 1},
+        {QUOTA_CLAIMED_FROM, key_of(&claim->id, who), claim->revision != 0 ? 1 : 0}};
+    return costs_take(core, op, costs, 2);
 }
 
 bool throttle_lets_report(struct core *core, struct op *op, const struct id *user)

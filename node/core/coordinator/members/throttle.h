@@ -15,7 +15,8 @@
 bool throttle_lets_send(struct core *core, struct op *op);
 bool throttle_lets_invite(struct core *core, struct op *op, const struct id *user, uint32_t created,
                           uint32_t invited);
-bool throttle_lets_claim(struct core *core, struct op *op, const struct id *user);
+bool throttle_lets_claim(struct core *core, struct op *op, const struct id *user,
+                         const struct message_register_change *claim);
 bool throttle_lets_report(struct core *core, struct op *op, const struct id *user);
 
 #endif

@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 
 #include "client/files/attachment.h"
+#include "proto/sharing.h"
 
 static void file_alter(struct device *device, const char *sql)
 {
@@ -395,6 +396,23 @@ static void who_may_claim_no_more_asks_no_more(void **state)
     assert_int_equal(claims, 1);
 }
 
+static void the_limit_for_one_device_stops_no_claim_on_another(void **state)
+{
+    (void)state;
+    struct columba_error_info error;
+    struct doing doing = say_begin(ann, "hello");
+    member_set("carl", true);
+    for (doing_begin(ann, &doing, message_send); !changes(ann, "mls claims");) {
+        assert_true(world_step(ann));
+    }
+    error_fill(&error, ERR_RATE_LIMITED, "too many (%s)", SHARING_PAIR_LIMIT);
+    world_answer(ann, &(struct answer){.error = &error});
+    doing_end(ann, &doing);
+    assert_int_equal(claims_of(bob)->revision + claims_of(carl)->revision, 1);
+    assert_string_equal(hear(bob, sent_count - 1), "hello");
+    assert_string_equal(hear(carl, sent_count - 1), "hello");
+}
+
 /* Of his last resort. */
 static struct mls_key_package_details carls_packages(void)
 {
@@ -747,6 +765,7 @@ int test_secure_keeping(void)
         TEST(a_missing_message_is_told_with_its_conversations_name),
         TEST(a_device_keeps_sixteen_packages_in_stock),
         TEST(who_may_claim_no_more_asks_no_more),
+        TEST(the_limit_for_one_device_stops_no_claim_on_another),
         TEST(a_package_serves_from_its_first_second_to_its_last),
         TEST(a_copy_of_a_file_that_was_restored_before_takes_new_keys_again),
         TEST(an_old_copy_blames_nobody_for_a_commit_that_it_has_made_since),

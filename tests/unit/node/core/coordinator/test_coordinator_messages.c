@@ -529,6 +529,39 @@ static void each_limit_is_of_its_user_or_conversation_and_says_its_name_and_when
     }
 }
 
+static const struct message *claim(const char *who, const char *device, uint64_t revision)
+{
+    static unsigned operation;
+    const struct slice claims = slice_of_text(device);
+    const struct id id = user(who);
+    stage_user(world.stage, &id);
+    return ask(N1,
+               REQUEST(REGISTER_CHANGE, .register_change = {.id = sharing_id(ID_REGISTER, claims),
+                                                            .operation = user(name_of(operation++)),
+                                                            .revision = revision,
+                                                            .name = claims}));
+}
+
+static void one_user_claims_only_a_few_packages_of_one_device(void **state)
+{
+    (void)state;
+    settings.quotas.rate[QUOTA_CLAIMED_FROM][QUOTA_REQUESTS] = 2;
+    world_begin();
+    assert_true(claim("ben", "mls claims 1", 0)->register_state.was_changed);
+    for (uint64_t revision = 1; revision <= 2; revision++) {
+        assert_int_equal(claim("eve", "mls claims 1", 0)->register_state.revision, revision);
+        assert_true(claim("eve", "mls claims 1", revision)->register_state.was_changed);
+    }
+    const struct message *refusal = claim("eve", "mls claims 1", 3);
+    assert_int_equal(error_of(refusal), ERR_RATE_LIMITED);
+    assert_true(refusal->status.retry_after_ms > 11 * 3600 * 1000);
+    assert_non_null(memmem(refusal->status.text.data, refusal->status.text.size, SHARING_PAIR_LIMIT,
+                           strlen(SHARING_PAIR_LIMIT)));
+    assert_true(claim("ben", "mls claims 1", 3)->register_state.was_changed);
+    assert_true(claim("eve", "mls claims 2", 0)->register_state.was_changed);
+    assert_true(claim("eve", "mls claims 2", 1)->register_state.was_changed);
+}
+
 static void what_is_judged_anew_is_paid_for_once(void **state)
 {
     (void)state;
@@ -727,6 +760,7 @@ int test_coordinator_messages(void)
             a_reader_has_what_came_in_his_time_whatever_its_id_says_within_the_bounds_he_asks_for),
         WORLD_TEST(a_run_of_hidden_messages_is_passed_with_few_reads),
         WORLD_TEST(each_limit_is_of_its_user_or_conversation_and_says_its_name_and_when_it_is_over),
+        WORLD_TEST(one_user_claims_only_a_few_packages_of_one_device),
         WORLD_TEST(what_is_judged_anew_is_paid_for_once),
         WORLD_TEST(at_a_weak_level_a_message_needs_no_replica_but_one),
         WORLD_TEST(signals_name_their_user_though_the_members_had_to_be_read),
