@@ -12,7 +12,8 @@ ends with 0 if that is done, 1 for wrong usage or configuration, and 2 if it has
   ! Usage: columbad [-?] [-c|--config=FILE] [--rebuild] [--accept-data-loss]
   !         [--check-config] [--print-config] [--dry-run]
   !         [--check-data=DIRECTORY] [--check-audit=FILE] [--restore=DIRECTORY]
-  !         [--label=LABEL] [--until=TIME] [--accept-new-key] [--without-ledger]
+  !         [--label=LABEL] [--until=TIME] [--accept-new-key]
+  !         [--accept-old-ledger] [--without-ledger] [--earlier-restore=USE]
   !         [--upgrade-data] [--version] [-?|--help] [--usage]
   [1]
 

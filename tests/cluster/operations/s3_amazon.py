@@ -97,9 +97,10 @@ class Request(http.server.BaseHTTPRequestHandler):
             keys, bucket.put_keys = bucket.put_keys, []
             return self.respond(200, "\n".join(keys).encode())
         (bucket.rules.add if self.command == "POST" else bucket.rules.discard)(rule)
-        for stored in bucket.objects.values():
+        for key, stored in bucket.objects.items():
             stored.is_archived |= rule == "archive"
-            stored.written_s -= 2 * 86400 * (rule == "expire")
+            # Backdating stands in for waiting. It would make the ledger look like a copy.
+            stored.written_s -= 2 * 86400 * (rule == "expire" and "/ledger/ids/" not in key)
         return self.respond(200)
 
     def page_list(self, query: dict[str, str]) -> None:
