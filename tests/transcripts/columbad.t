@@ -49,9 +49,14 @@ The help is grouped by task and fits in 80 columns.
                                    backups
         --accept-new-key           restore under another cluster key, which
                                    locks out all existing identities
+        --accept-old-ledger        restore although only a copy of the ledger is
+                                   left, which lacks later removals
         --without-ledger           restore although the ledger is lost, which
                                    undoes later erasures, bans, suspensions and
                                    unlinks
+        --earlier-restore=USE      `real` keeps the removals of a restored
+                                   cluster that never took over the destination,
+                                   and `trial` drops them
   
   Upgrade old data and exit:
         --upgrade-data             raise the data of a stopped cluster's node to

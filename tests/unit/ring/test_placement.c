@@ -188,8 +188,8 @@ static void every_keyspace_has_the_ring_for_itself(void **state)
     (void)state;
     static const uint64_t tokens[] = {UINT64_C(1) << 60, UINT64_C(5) << 60, UINT64_MAX - 7};
     const struct topology_keyspace others[] = {
-        {slice_of_text("a"), 2, CONSISTENCY_QUORUM, CONSISTENCY_QUORUM, 0, NULL, 0, 0},
-        {slice_of_text("b"), 63, CONSISTENCY_QUORUM, CONSISTENCY_QUORUM, 0, NULL, 0, 0}};
+        {slice_of_text("a"), 2, CONSISTENCY_QUORUM, CONSISTENCY_QUORUM, 0, NULL, 0, 0, 0, 0},
+        {slice_of_text("b"), 63, CONSISTENCY_QUORUM, CONSISTENCY_QUORUM, 0, NULL, 0, 0, 0, 0}};
     struct ring_cluster *cluster = nodes_at_hundreds(3);
     for (unsigned i = 0; i < 3; i++) {
         ring_cluster_tokens(cluster, i, &tokens[i], 1);

@@ -425,7 +425,7 @@ static void each_keyspace_has_its_own_number_levels_and_factors_judged(void **st
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         const struct topology_factor_spec own = {slice_of_text("dc1"), 2, cases[i].other_factor};
         others[2] = (struct topology_keyspace){
-            others[2].name, cases[i].number, cases[i].read, cases[i].write, 0, &own, 1, 0};
+            others[2].name, cases[i].number, cases[i].read, cases[i].write, 0, &own, 1, 0, 0, 0};
         spec_judged(cases[i].problem);
     }
 }
@@ -444,7 +444,7 @@ static void a_document_has_these_bytes_and_every_field_comes_back(void **state)
     /* clang-format on */
     static const uint64_t token = 8, other = 9;
     const struct topology_factor_spec own = {slice_of_text("dc2"), 1, 0};
-    const struct topology_keyspace keyspace = {slice_of_text("k"), 10, 4, 1, 30, &own, 1, 0};
+    const struct topology_keyspace keyspace = {slice_of_text("k"), 10, 4, 1, 30, &own, 1, 0, 0, 0};
     struct topology_spec *spec = &cluster->spec;
     spec->version = 7;
     spec->node_count = 2;

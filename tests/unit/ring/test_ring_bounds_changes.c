@@ -237,8 +237,9 @@ static void a_keyspace_has_no_factor_of_its_own_where_no_node_is(void **state)
     (void)state;
     const struct topology_factor_spec own = {slice_of_text("dc9"), 1, 1};
     const struct topology_keyspace others[] = {
-        {slice_of_text("other"), 1, CONSISTENCY_ONE, CONSISTENCY_ONE, 0, &own, 1, 0},
-        {slice_of_text("good"), 2, CONSISTENCY_ONE, CONSISTENCY_ONE, 0, cluster->factors, 1, 0}};
+        {slice_of_text("other"), 1, CONSISTENCY_ONE, CONSISTENCY_ONE, 0, &own, 1, 0, 0, 0},
+        {slice_of_text("good"), 2, CONSISTENCY_ONE, CONSISTENCY_ONE, 0, cluster->factors, 1, 0, 0,
+         0}};
     cluster->spec.others = others;
     cluster->spec.other_count = cluster->spec.keyspace_last = 2;
     spec_judged("\"dc9\" has a replication factor, but no node is in it");

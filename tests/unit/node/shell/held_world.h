@@ -131,7 +131,8 @@ static inline void start_both(void)
 static inline struct node *keyspace_add(void)
 {
     const enum consistency level = CONSISTENCY_QUORUM;
-    const struct topology_keyspace other = {slice_of_text("other"), 1, level, level, 0, NULL, 0, 0};
+    const struct topology_keyspace other = {
+        slice_of_text("other"), 1, level, level, 0, NULL, 0, 0, 0, 0};
     uint8_t bytes[4096];
     struct writer writer = writer_of(bytes, sizeof bytes);
     struct topology_spec spec;

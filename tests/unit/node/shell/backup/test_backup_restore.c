@@ -231,9 +231,9 @@ static struct slice ring_of(uint64_t version, uint32_t retention_s, uint32_t cou
     const struct topology_factor_spec two = {slice_of_text("dc1"), 2, 0};
     const enum consistency level = CONSISTENCY_QUORUM;
     const struct topology_keyspace others[] = {
-        {slice_of_text("thin"), 2, level, level, 60, &one, 1, 0},
-        {slice_of_text("thick"), 3, level, level, 0, &two, 1, 0},
-        {slice_of_text("plain"), 5, level, level, 0, NULL, 0, 0}};
+        {slice_of_text("thin"), 2, level, level, 60, &one, 1, 0, 0, 0},
+        {slice_of_text("thick"), 3, level, level, 0, &two, 1, 0, 0, 0},
+        {slice_of_text("plain"), 5, level, level, 0, NULL, 0, 0, 0, 0}};
     struct topology_spec spec;
     struct writer writer = writer_of(arena_allocate(&arena, 4096), 4096);
     assert_int_equal(document_of(data.cluster.topology, &arena, &spec), COLUMBA_OK);

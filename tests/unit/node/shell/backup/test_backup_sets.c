@@ -42,8 +42,9 @@ static json_t *ring_described(void)
                                                  {slice_of_text("dc2"), 1, 0}};
     struct topology_factor_spec own[] = {three[0], {slice_of_text("dc2"), 3, 0}};
     const enum consistency level = CONSISTENCY_QUORUM;
-    struct topology_keyspace others[] = {{slice_of_text("thick"), 1, level, level, 0, three, 1, 0},
-                                         {slice_of_text("thick"), 2, level, level, 0, three, 1, 0}};
+    struct topology_keyspace others[] = {
+        {slice_of_text("thick"), 1, level, level, 0, three, 1, 0, 0, 0},
+        {slice_of_text("thick"), 2, level, level, 0, three, 1, 0, 0, 0}};
     own[thin_at].factor = own_factor;
     others[thin_at].name = slice_of_text("thin");
     others[thin_at].factors = own;
