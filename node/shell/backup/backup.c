@@ -765,7 +765,8 @@ static enum columba_error new_copy(struct backup *backup, const char *snapshot)
         backup->ledger_home = ledger_home_describe(order->s3, backups_of(order), backup->ledger);
     }
     if (backup->ledger_home == NULL) {
-        return io_fail(backup, "open the ledger in", backups_of(order));
+        return errno == ENOMEM ? backup_fail(backup, ERR_NO_MEMORY, "out of memory")
+                               : io_fail(backup, "open the ledger in", backups_of(order));
     }
     backup->verification = backup_verification_read(order->s3, order->root);
     return order->is_of_snapshot ? snapshot_copy(backup, snapshot) : present_copy(backup);

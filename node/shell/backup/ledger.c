@@ -218,8 +218,8 @@ static json_t *id_file_identity(struct s3 *s3, const char *backups, const char *
 json_t *ledger_home_describe(struct s3 *s3, const char *backups, const char *id)
 {
     char absolute[PATH_MAX];
-    json_t *home = id_file_identity(s3, backups, id);
     const char *path = path_is_s3(backups) ? backups : realpath(backups, absolute);
+    json_t *home = id_file_identity(s3, backups, id);
     if (home != nullptr && path != nullptr) {
         /* Without it, a restore from a copy only cannot find the original by itself. */
         (void)json_object_set_new(home, "path", json_string(path));
