@@ -5,7 +5,12 @@
  * request's cursor carries the random tag of the page that the session gave out last. Any other
  * cursor (a lost response, another gateway's page, a restart) opens a new session at that cursor.
  *
- *   cursor = version (1 byte), flags (1), page tag (8), the library's cursor
+ * A call without a cursor is a new client of the device, or a late copy of an old client's first
+ * call. Its page starts the next generation. Only a client that returns with that page's cursor has
+ * proved that it is alive, and ends the older generation's call with a permanent error.
+ *
+ *   cursor = version (1 byte), generation (7 bits), flags (1 bit), page tag (8 bytes),
+ *            the library's cursor
  */
 #include "gateway/methods/methods.h"
 
@@ -14,11 +19,13 @@
 /* The page was the first of its session, and had caught up. Such a page comes at once, so a device
  * that reaches another gateway with every call would spin unless the next one is skipped. */
 #define CURSOR_REOPENED 1u
+#define GENERATION_MASK 0x7fu
 /* A node answers within 15 s, even without events. */
 #define SYNC_TIMEOUT_MS 25000u
 
 struct sync_cursor {
     uint8_t flags;
+    uint8_t generation;
     uint64_t page_tag;
     struct slice position;
 };
@@ -30,7 +37,8 @@ static struct sync_cursor cursor_read(struct call *call, ProtobufCBinaryData byt
         return (struct sync_cursor){0};
     }
     return (struct sync_cursor){
-        .flags = bytes.data[1],
+        .flags = bytes.data[1] & CURSOR_REOPENED,
+        .generation = bytes.data[1] >> 1,
         .page_tag = bytes_get_u64_be(bytes.data + 2),
         .position = slice_of(bytes.data + CURSOR_HEADER_BYTES, bytes.len - CURSOR_HEADER_BYTES),
     };
@@ -44,7 +52,7 @@ static ProtobufCBinaryData cursor_write(struct call *call, struct sync_cursor cu
         return (ProtobufCBinaryData){0};
     }
     bytes[0] = CURSOR_VERSION;
-    bytes[1] = cursor.flags;
+    bytes[1] = (uint8_t)(cursor.generation << 1) | cursor.flags;
     bytes_put_u64_be(bytes + 2, cursor.page_tag);
     memcpy(bytes + CURSOR_HEADER_BYTES, cursor.position.data, cursor.position.size);
     return (ProtobufCBinaryData){size, bytes};
@@ -67,7 +75,7 @@ static struct session *session_at(struct call *call, struct sync_cursor cursor)
         .text =
             "a newer Sync of this device has replaced this one; give each client its own device",
     };
-    /* A call with a cursor may be a late copy, so the client that still waits must try again. */
+    /* The call may be a late copy, so the client that still waits must try again. */
     static const struct columba_error_info interrupted = {
         .code = COLUMBA_ERROR_UNAVAILABLE,
         .retryable = true,
@@ -80,12 +88,16 @@ static struct session *session_at(struct call *call, struct sync_cursor cursor)
         return session;
     }
     if (session != NULL) {
-        session_end(call->gateway, session, has_cursor ? &interrupted : &displaced);
+        const uint8_t next = (session->generation + 1) & GENERATION_MASK;
+        const uint8_t lead = (cursor.generation - session->generation) & GENERATION_MASK;
+        const bool displaces = has_cursor && lead > 0 && lead <= GENERATION_MASK / 2;
+        cursor.generation = has_cursor ? cursor.generation : next;
+        session_end(call->gateway, session, displaces ? &displaced : &interrupted);
     }
     session = sessions_open(sessions, &call->claims, cursor.position, &call->status);
     if (session != NULL) {
         session->skips_empty_pages = cursor.flags & CURSOR_REOPENED;
-        session->began_at_cursor = has_cursor;
+        session->generation = cursor.generation;
     }
     return session;
 }
@@ -113,10 +125,9 @@ static struct columba_future *sync_start(struct call *call, const void *input)
 
 static void sync_fail(struct call *call)
 {
-    /* A cached session may have been displaced by this very client's attempt on another gateway.
+    /* The session may have been displaced by this very client's attempt on another gateway.
      * Only the client knows whether it still wants the session, and a retry says so. */
-    if (call->status.cause == COLUMBA_ERROR_DISPLACED &&
-        (call->session->page_tag != 0 || call->session->began_at_cursor)) {
+    if (call->status.cause == COLUMBA_ERROR_DISPLACED) {
         status_fail(&call->status, STATUS_UNAVAILABLE,
                     "the device's session has moved to another gateway; try again");
     }
@@ -203,6 +214,7 @@ static void sync_fill(struct call *call, void *output)
     const struct columba_session_page *page = columba_future_session(call->future);
     const struct sync_cursor cursor = {
         .flags = call->session->is_first_page && page->is_complete ? CURSOR_REOPENED : 0,
+        .generation = call->session->generation,
         .page_tag = call->session->page_tag,
         .position = slice_of(page->cursor, page->cursor_bytes),
     };

@@ -23,8 +23,8 @@ struct session {
     struct columba_session *handle;
     struct call *waiting; /* NULL between calls */
     uint64_t idle_since_ms;
-    uint64_t page_tag; /* names the last page given out; 0: none yet */
-    bool began_at_cursor;
+    uint64_t page_tag;  /* names the last page given out; 0: none yet */
+    uint8_t generation; /* of its client; see methods_sync.c */
     bool is_first_page;
     bool skips_empty_pages; /* until it has caught up */
 };

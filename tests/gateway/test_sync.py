@@ -116,11 +116,24 @@ class Sync(Case):
         self.assert_error(ben.ask("Sync", cursor=ann.cursor), 400, "invalid_argument", "cursor")
         self.assert_error(ben.ask("Sync", cursor="AAAA"), 400, "invalid_argument", "cursor")
 
-    def test_a_second_sync_ends_the_first(self):
+    def test_a_second_client_ends_the_first_with_its_second_sync(self):
         url, ann = self.gateway().url, User(unique("ann"))
         first = self.waiting(ann, url)
-        eventually(lambda: User(ann.name).attempt("Sync", url) and first.done())
+        second = json.loads(User(ann.name).attempt("Sync", url).body)["cursor"]
+        self.assert_error(first.result(), 503, "unavailable", "interrupted")
+        first = self.waiting(ann, url)
+        self.background(lambda: ann.attempt("Sync", url, cursor=second))
         self.assert_error(first.result(), 409, "aborted")
+
+    def test_a_late_copy_of_the_first_sync_does_not_end_the_session(self):
+        ann, ben, room = self.group()
+        url = self.gateway().url
+        for _ in range(2):
+            live = self.waiting(ben, url)
+            self.assertEqual(ben.attempt("Sync", url).status, 200)
+            self.assert_error(live.result(), 503, "unavailable", "interrupted")
+        sent = ann.call("Send", conversation=room, text="after the copies")
+        self.assert_has(ben.event("MESSAGE", url), **sent)
 
     def test_a_late_copy_of_a_sync_only_makes_the_waiting_one_retry(self):
         url, ann = self.gateway().url, User(unique("ann"))
