@@ -358,73 +358,20 @@ static void group_written(struct core *core, struct op *op)
     }
 }
 
-/* ---- blocks that came meanwhile (direct_blocks.h) ---- */
-
-static void copy_ended(struct core *core, struct op *copy)
-{
-    struct op *op = copy->request;
-    COLUMBA_ASSERT(op->state == OP_RUNNING); /* it has no deadline meanwhile */
-    if (copy->status.error != COLUMBA_OK) {
-        op->status = copy->status;
-        op->status.outcome_unknown = true;
-    }
-    op->act->written(core, op);
-}
-
-static void copy_written(struct core *core, struct op *copy)
-{
-    (copy->status.error == COLUMBA_OK ? act_begin : op_end)(core, copy);
-}
-
-/* An operation of its own writes the rows, and then a version, so that no cache keeps the old ones.
- */
-static void copy_begin(struct core *core, struct op *op)
-{
-    const struct act *act = op->act;
-    if (op->status.error != COLUMBA_OK || act->direct == NULL ||
-        !(act->direct->users[0].needs_copy || act->direct->users[1].needs_copy)) {
-        op->status.outcome_unknown = op->status.error != COLUMBA_OK;
-        act->written(core, op);
-        return;
-    }
-    struct op *copy = op_begin_coordinated(core);
-    if (copy == NULL) {
-        op->status = (struct message_status){.error = ERR_OVERLOADED, .outcome_unknown = true};
-        act->written(core, op);
-        return;
-    }
-    copy->request = op;
-    copy->ending = copy_ended;
-    copy->consistency = op->consistency;
-    op_trace_inherit(copy, op);
-    copy->act = op_allocate(copy, sizeof(*copy->act));
-    struct message_write write = {.packed = act_blocks_pack(act, copy)};
-    if (copy->act == NULL || write.packed.size == 0) {
-        copy->status.error = ERR_NO_MEMORY;
-        op_end(core, copy);
-        return;
-    }
-    *copy->act =
-        (struct act){.conversation = act->conversation, .kind = ACT_SET, .only_confirms = true};
-    const struct partition partition = partition_conversation(&core->cluster, &act->conversation);
-    write_start(core, copy, &partition, &write, level_for_writing(core, op, &act->conversation),
-                copy_written);
-}
-
 static void act_written(struct core *core, struct op *op)
 {
     if (op->status.error != COLUMBA_OK) {
         op->act->written(core, op);
         return;
     }
-    direct_blocks_recheck(core, op, copy_begin);
+    direct_blocks_update(core, op, act_begin);
 }
 
 /* An earlier attempt may have ended between its write and the second look at the blocks. */
 static void act_finish_unwritten(struct core *core, struct op *op)
 {
     op->act->written = op_finish;
-    direct_blocks_recheck(core, op, copy_begin);
+    direct_blocks_update(core, op, act_begin);
 }
 
 /* ---- what it makes of the conversation ---- */

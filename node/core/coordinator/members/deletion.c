@@ -73,7 +73,7 @@ static void page_tell(struct core *core, struct op *op, const struct id *users, 
     struct fanout_order order = walk->order;
     order.users = users;
     order.user_count = count;
-    order.has_sequel = walk->state != WALK_DONE;
+    order.has_more_parts = walk->state != WALK_DONE;
     fanout_begin(core, op, &order, page_told);
 }
 
@@ -290,7 +290,7 @@ static void walk_begin(struct core *core, struct op *op, const struct fanout_ord
     walk->order.outbox_message = order->outbox_message;
     walk->order.sender = order->sender;
     struct fanout_order first = *order;
-    first.has_sequel = true;
+    first.has_more_parts = true;
     op->request = walk;
     fanout_begin(core, op, &first, page_told);
 }

@@ -2,11 +2,13 @@
 
 #include "base/assert.h"
 #include "node/core/coordinator/levels.h"
+#include "node/core/coordinator/members/act_rows.h"
 #include "node/core/coordinator/members/act_rules.h"
 #include "node/core/coordinator/members/contact.h"
 #include "node/core/coordinator/members/members.h"
 #include "node/core/coordinator/write.h"
 #include "node/core/state.h"
+#include "node/core/trace_steps.h"
 #include "proto/pair.h"
 
 /* A row of one cell of one byte, with its key. */
@@ -159,7 +161,59 @@ void direct_blocks_read(struct core *core, struct op *op, op_next *next)
     mark_write(core, op);
 }
 
-void direct_blocks_recheck(struct core *core, struct op *op, op_next *next)
+static void copy_ended(struct core *core, struct op *copy)
+{
+    struct op *op = copy->request;
+    COLUMBA_ASSERT(op->state == OP_RUNNING); /* it has no deadline meanwhile */
+    if (copy->status.error != COLUMBA_OK) {
+        op->status = copy->status;
+        op->status.outcome_unknown = true;
+    }
+    op->act->written(core, op);
+}
+
+static void copy_written(struct core *core, struct op *copy)
+{
+    const struct op *op = copy->request;
+    (copy->status.error == COLUMBA_OK ? op->act->direct->confirm : op_end)(core, copy);
+}
+
+/* An operation of its own writes the rows, and then a version, so that no cache keeps the old ones.
+ */
+static void copy_begin(struct core *core, struct op *op)
+{
+    const struct act *act = op->act;
+    if (op->status.error != COLUMBA_OK || act->direct == nullptr ||
+        !(act->direct->users[0].needs_copy || act->direct->users[1].needs_copy)) {
+        op->status.outcome_unknown = op->status.error != COLUMBA_OK;
+        act->written(core, op);
+        return;
+    }
+    struct op *copy = op_begin_coordinated(core);
+    if (copy == nullptr) {
+        op->status = (struct message_status){.error = ERR_OVERLOADED, .outcome_unknown = true};
+        act->written(core, op);
+        return;
+    }
+    copy->request = op;
+    copy->ending = copy_ended;
+    copy->consistency = op->consistency;
+    op_trace_inherit(copy, op);
+    copy->act = op_allocate(copy, sizeof(*copy->act));
+    struct message_write write = {.packed = act_blocks_pack(act, copy)};
+    if (copy->act == nullptr || write.packed.size == 0) {
+        copy->status.error = ERR_NO_MEMORY;
+        op_end(core, copy);
+        return;
+    }
+    *copy->act =
+        (struct act){.conversation = act->conversation, .kind = ACT_SET, .only_confirms = true};
+    const struct partition partition = partition_conversation(&core->cluster, &act->conversation);
+    write_start(core, copy, &partition, &write, level_for_writing(core, op, &act->conversation),
+                copy_written);
+}
+
+void direct_blocks_update(struct core *core, struct op *op, op_next *confirm)
 {
     COLUMBA_ASSERT(op->status.error == COLUMBA_OK);
     if (op->act->direct == nullptr) {
@@ -167,10 +221,11 @@ void direct_blocks_recheck(struct core *core, struct op *op, op_next *next)
     }
     struct direct_blocks *blocks = op->act->direct;
     if (blocks == nullptr) {
-        next(core, op);
+        copy_begin(core, op);
         return;
     }
-    blocks->next = next;
+    blocks->next = copy_begin;
+    blocks->confirm = confirm;
     blocks->done = 0;
     blocks->is_recheck = true;
     blocks->status = op->status;

@@ -25,12 +25,14 @@ struct direct_blocks {
     bool is_recheck;
     struct message_status status; /* from before the second read */
     op_next *next;
+    op_next *confirm;
 };
 
 /* Before op->act is written: puts the blocks into it. `next` is called with op->status. */
 void direct_blocks_read(struct core *core, struct op *op, op_next *next);
-/* After it was written, by this attempt or an earlier one: fills op->act->direct, unless the act
- * concerns no such conversation. `next` is called with op->status. */
-void direct_blocks_recheck(struct core *core, struct op *op, op_next *next);
+/* After it was written, by this attempt or an earlier one: copies the blocks that came meanwhile.
+ * `confirm` carries out the act that gives the copy a membership version. Then op->act->written is
+ * called with op->status. */
+void direct_blocks_update(struct core *core, struct op *op, op_next *confirm);
 
 #endif

@@ -219,7 +219,7 @@ static void tail_begin(struct op *op)
 static void fanout_end(struct core *core, struct op *op, bool reached_all)
 {
     const struct fanout *fanout = op->fanout;
-    if (reached_all && !is_signal(&fanout->order) && !fanout->order.has_sequel) {
+    if (reached_all && !is_signal(&fanout->order) && !fanout->order.has_more_parts) {
         outboxes_tell(core, &fanout->order);
     }
     if (fanout->done != NULL) {

@@ -45,7 +45,7 @@ struct fanout_order {
     const struct id *subjects;
     uint32_t subject_count;
     uint8_t subject_kind; /* enum happening */
-    bool has_sequel;      /* others are told afterwards, so the outboxes keep the entry */
+    bool has_more_parts;  /* more users follow, so the outboxes keep the entry */
 };
 
 /* Whom a message of the conversation mentions (proto/content.h), copied into the operation. */
