@@ -116,7 +116,7 @@ uint64_t clock_over_for_all_ms(const struct core *core)
 {
     uint64_t now_ms = clock_message_ms(core);
     uint64_t least_ms = core->config.forget_after_ms / 2;
-    return now_ms > least_ms ? now_ms - least_ms : 0;
+    return clock_may_stamp(core) && now_ms > least_ms ? now_ms - least_ms : 0;
 }
 
 bool clock_doubts_row(const struct core *core, const struct packed_row *row)
@@ -128,7 +128,7 @@ bool clock_doubts_row(const struct core *core, const struct packed_row *row)
         return false;
     }
     uint64_t latest_ms =
-        core->clock_is_wrong ? VERSION_LATEST_MS : core->unix_ms + VERSION_AHEAD_MAX_MS;
+        clock_may_stamp(core) ? core->unix_ms + VERSION_AHEAD_MAX_MS : VERSION_LATEST_MS;
     return hlc_unix_ms(bytes_get_u64_be(cell.value.data)) > latest_ms;
 }
 
@@ -151,7 +151,7 @@ static void jumps_watch(struct core *core)
 {
     struct clock_record *watch = &core->clock_watch;
     uint64_t ahead_ms = core->unix_ms - core->now_ms;
-    if (core->clock_is_wrong || is_jump(ahead_ms, watch->ahead_ms)) {
+    if (!clock_may_stamp(core) || is_jump(ahead_ms, watch->ahead_ms)) {
         watch->ahead_ms = ahead_ms;
         watch->steady_ms = core->now_ms;
     }
@@ -160,7 +160,7 @@ static void jumps_watch(struct core *core)
 bool clock_has_settled(const struct core *core)
 {
     COLUMBA_ASSERT(core->now_ms >= core->clock_watch.steady_ms);
-    return !core->clock_is_wrong && core->now_ms - core->clock_watch.steady_ms >= CLOCK_SETTLES_MS;
+    return clock_may_stamp(core) && core->now_ms - core->clock_watch.steady_ms >= CLOCK_SETTLES_MS;
 }
 
 void clock_set(struct core *core, uint64_t wall_ms)
@@ -174,7 +174,7 @@ void clock_prove(struct core *core)
 {
     struct clock_record *watch = &core->clock_watch;
     jumps_watch(core);
-    bool is_watched = watch->since_ms != 0 && !core->clock_is_wrong && clock_is_steady(core);
+    bool is_watched = watch->since_ms != 0 && clock_may_stamp(core) && clock_is_steady(core);
     if (is_watched && core->now_ms - watch->since_ms >= CLOCK_WRONG_MS &&
         core->unix_ms > watch->latest_ms) {
         watch->latest_ms = core->unix_ms;
@@ -185,7 +185,7 @@ void clock_prove(struct core *core)
     if (is_watched && watch->unix_ms > watch->proved_ms) {
         watch->proved_ms = watch->unix_ms;
     }
-    watch->since_ms = core->clock_is_wrong ? 0 : core->now_ms;
+    watch->since_ms = clock_may_stamp(core) ? core->now_ms : 0;
     watch->unix_ms = core->unix_ms;
 }
 

@@ -3,7 +3,7 @@
  * (gossip/clocks.h) and tells the outcome (EVENT_CLOCK). A node whose clock is wrong coordinates
  * nothing: it would refuse the ids of healthy clients, or stamp what it writes with a wrong time.
  * It stays a replica, for that takes no clock. Until a majority has confirmed its clock, a node
- * stamps nothing either, and its frames carry no time.
+ * stamps nothing either, its frames carry no time, and it removes nothing because of its age.
  */
 #ifndef COLUMBA_NODE_CORE_MACHINE_CLOCK_H
 #define COLUMBA_NODE_CORE_MACHINE_CLOCK_H
@@ -44,7 +44,8 @@ uint64_t clock_stamp_before_start(const struct core *core);
  * node does not know it. */
 uint64_t clock_known_ms(const struct core *core);
 /* Replicas forget messages some time after they are over, each at its own. They are read and
- * compared alike, for every replica shows as gone what any may have forgotten. */
+ * compared alike, for every replica shows as gone what any may have forgotten. Repair and
+ * streaming store what is shown, so this is 0 until the clock is confirmed. */
 uint64_t clock_over_for_all_ms(const struct core *core);
 /* The row has a version of a conversation's members that no act can have made: it would leave none
  * for the acts to come. */

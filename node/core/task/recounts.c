@@ -143,7 +143,7 @@ static void recount_begin(struct core *core, struct recount_entry *entry)
 void recounts_tick(struct core *core)
 {
     struct recounts *recounts = &core->recounts;
-    if (recounts->is_running || core->mode != NODE_SERVING) {
+    if (recounts->is_running || core->mode != NODE_SERVING || !clock_may_stamp(core)) {
         return;
     }
     for (uint32_t i = 0; i < recounts->count; i++) {

@@ -39,7 +39,7 @@ bool erase_pass_may_run(const struct core *core)
     if (core->mode != NODE_SERVING || core->is_rebuilding) {
         return false;
     }
-    if (core->clock_is_wrong || core->clock_is_unconfirmed) {
+    if (!clock_may_stamp(core) || core->clock_is_unconfirmed) {
         return false;
     }
     return core_disk_allows(core, RESERVE_FOR_REMOVAL) && user_log_is_whole(&core->user_log);

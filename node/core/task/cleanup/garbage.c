@@ -354,7 +354,7 @@ static void garbage_begin(struct core *core)
 static bool may_run(const struct core *core)
 {
     return core->config.garbage_round_ms != 0 && core->config.repair_bytes_per_s != 0 &&
-           core->mode == NODE_SERVING && !core->clock_is_wrong && !core->is_rebuilding;
+           core->mode == NODE_SERVING && clock_may_stamp(core) && !core->is_rebuilding;
 }
 
 uint64_t garbage_next_due_ms(const struct core *core)

@@ -366,8 +366,8 @@ static bool takeover_begin(struct core *core, const struct outbox_entry *entry)
     return true;
 }
 
-/* A takeover judges by this node's clock whether the message has expired, and tells every member
- * for good. Until the clock is confirmed, the other replicas take over. */
+/* A takeover decides by this node's clock whether the message has expired, and the members' inboxes
+ * keep that decision. Until the clock is confirmed, the other replicas take over. */
 static bool takeover_may_begin(const struct core *core)
 {
     return clock_may_stamp(core) && core->takeovers.under_way < takeovers_at_once(core);

@@ -76,5 +76,5 @@ uint64_t repair_lost_name(const struct core *core)
 /* Whoever does not know the time does not know which messages are over. */
 bool repair_is_allowed(const struct core *core)
 {
-    return repair_rate(core) > 0 && core->mode == NODE_SERVING && !core->clock_is_wrong;
+    return repair_rate(core) > 0 && core->mode == NODE_SERVING && clock_may_stamp(core);
 }

@@ -87,6 +87,30 @@ static void the_confirmed_time_runs_on_while_a_clock_that_was_set_is_not_confirm
     assert_int_equal(n1()->unix_ms, stage_unix_ms(world.stage));
 }
 
+/* Its clock may be days ahead, and it may hear no peer for hours. */
+static void nothing_ages_by_a_clock_that_no_majority_has_confirmed(void **state)
+{
+    (void)state;
+    world_begin();
+    struct event judged = {.type = EVENT_CLOCK,
+                           .clock_judged = {.is_trusted = true, .lacks_majority = true}};
+    n1()->config.forget_after_ms = CLOCK_SETTLES_MS;
+    stage_tell(world.stage, N1, &judged);
+    stage_wait(world.stage, 3 * CLOCK_SETTLES_MS);
+    assert_false(clock_has_settled(n1()));
+    assert_int_equal(core_forget_ms(n1()), 0);
+    assert_int_equal(clock_over_for_all_ms(n1()), 0);
+
+    judged.clock_judged.lacks_majority = false;
+    stage_tell(world.stage, N1, &judged);
+    const uint64_t confirmed_ms = stage_unix_ms(world.stage);
+    assert_false(clock_has_settled(n1()));
+    stage_wait(world.stage, 3 * CLOCK_SETTLES_MS);
+    assert_true(clock_has_settled(n1()));
+    assert_true(core_forget_ms(n1()) >= confirmed_ms);
+    assert_true(clock_over_for_all_ms(n1()) > confirmed_ms);
+}
+
 static void the_time_is_not_known_after_a_start_with_clocks_that_were_set_back(void **state)
 {
     (void)state;
@@ -580,6 +604,7 @@ int test_coordinator_node(void)
         WORLD_TEST(the_time_is_not_known_behind_one_that_the_clock_has_stood_by),
         WORLD_TEST(the_time_is_known_once_the_others_agree_with_it),
         WORLD_TEST(the_confirmed_time_runs_on_while_a_clock_that_was_set_is_not_confirmed),
+        WORLD_TEST(nothing_ages_by_a_clock_that_no_majority_has_confirmed),
         WORLD_TEST(the_time_is_not_known_after_a_start_with_clocks_that_were_set_back),
         WORLD_TEST(stamps_come_back_with_a_clock_that_is_put_right),
         WORLD_TEST(clients_are_told_how_wrong_the_clock_is_as_far_as_there_is_room),

@@ -628,6 +628,23 @@ static void nothing_is_asked_for_by_a_wrong_clock(void **state)
     assert_int_equal(counted().bytes_streamed, 0);
 }
 
+/* The sources would send the messages that have expired by that clock without their bodies. */
+static void nothing_is_streamed_until_the_clock_is_confirmed(void **state)
+{
+    (void)state;
+    others_have(0, 100);
+    race_core(world, LOST)->clock_lacks_majority = true;
+    for (unsigned i = 0; i < 300; i++) {
+        step(10);
+    }
+    assert_int_equal(counted().bytes_streamed, 0);
+    race_core(world, LOST)->clock_lacks_majority = false;
+    for (unsigned i = 0; i < 300; i++) {
+        step(10);
+    }
+    assert_true(counted().bytes_streamed > 0);
+}
+
 /* In front of the source's first row, and behind where a limit ends the giver's sums or its list.
  */
 static void what_one_has_alone_comes_wherever_it_lies(void **state)
@@ -1240,6 +1257,7 @@ int main(int argc, char **argv)
         TEST(it_gives_up_where_nobody_can_be_reached),
         TEST(who_is_not_connected_yet_has_its_say),
         TEST(nothing_is_asked_for_by_a_wrong_clock),
+        TEST(nothing_is_streamed_until_the_clock_is_confirmed),
         cmocka_unit_test(what_one_has_alone_comes_wherever_it_lies),
         cmocka_unit_test(a_dispute_that_fails_settles_nothing),
         cmocka_unit_test(who_is_rebuilt_meanwhile_gives_nothing),
