@@ -169,6 +169,7 @@ struct message_wide_change {
     struct slice name;  /* as of a WIDE_WRITE */
     uint64_t operation; /* random, and the same in every attempt; 0: none */
     bool is_repeat;     /* an earlier attempt may have been applied */
+    bool shows_named;   /* the response has only the columns that the request names */
 };
 #define WIDE_CHANGE_FIELDS(F)                                                                      \
     F(NAMED, partition)                                                                            \
@@ -176,7 +177,9 @@ struct message_wide_change {
     F(BYTES, columns)                                                                              \
     F(U32, removal)                                                                                \
     F(U32, presence)                                                                               \
-    F(BYTES, has) F(BYTES, lacks) F(U64, called) F(BYTES, name) F(U64, operation) F(BOOL, is_repeat)
+    F(BYTES, has)                                                                                  \
+    F(BYTES, lacks)                                                                                \
+    F(U64, called) F(BYTES, name) F(U64, operation) F(BOOL, is_repeat) F(BOOL, shows_named)
 
 struct message_wide_row {
     struct slice key;

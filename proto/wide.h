@@ -35,7 +35,7 @@ struct wide_column {
 /* What else a write does. On the wire. */
 enum wide_removal {
     WIDE_REMOVES_NOTHING = 0,
-    WIDE_REMOVES_ROW,      /* all that was written by LAST and ELEMENT before */
+    WIDE_REMOVES_ROW,      /* all earlier columns; with columns, those by LAST and ELEMENT */
     WIDE_REMOVES_FOR_GOOD, /* the row, and whatever is written to it later */
 };
 

@@ -122,7 +122,7 @@ static bool column_check(struct columba_future *future, const struct columba_row
     } else if ((int)column->rule < 0 || column->rule > COLUMBA_RULE_SET) {
         problem = "has an unknown merge rule";
     } else if (!is_set && column->rule != COLUMBA_RULE_LAST && is_removed) {
-        problem = "cannot be removed under its merge rule: remove the whole row permanently";
+        problem = "cannot be removed under its merge rule: remove the whole row";
     } else if (!is_set && column->rule != COLUMBA_RULE_LAST && column->lifetime_s != 0) {
         problem = "cannot have a TTL under its merge rule";
     }
@@ -183,6 +183,12 @@ enum columns_use { COLUMNS_PUT, COLUMNS_REMOVED, COLUMNS_HAD, COLUMNS_LACKED };
 static bool columns_take(struct columba_future *future, const struct columba_row_column *given,
                          size_t count, enum columns_use use, struct slice *out_bytes)
 {
+    const struct wide_column smallest = {.name = slice_of_text("a")};
+    if (count > COLUMBA_ROW_MAX_BYTES / wide_column_size(&smallest)) {
+        future_refuse(future, ERR_TOO_LARGE, "%zu columns exceed the limit of %d bytes for a row",
+                      count, COLUMBA_ROW_MAX_BYTES);
+        return false;
+    }
     struct wide_column *columns = call_allocate(future, count + 1, sizeof(columns[0]));
     for (size_t i = 0; columns != NULL && i < count; i++) {
         const struct columba_row_column *column = &given[i];
@@ -640,7 +646,8 @@ static bool condition_take(struct columba_future *future,
                                                 .columns = write.columns,
                                                 .removal = write.removal,
                                                 .presence = condition->presence,
-                                                .name = write.name}};
+                                                .name = write.name,
+                                                .shows_named = true}};
     return columns_take(future, condition->has, condition->has_count, COLUMNS_HAD,
                         &message->wide_change.has) &&
            columns_take(future, condition->lacks, condition->lacks_count, COLUMNS_LACKED,

@@ -79,7 +79,7 @@ struct columba_row_write {
     size_t column_count;
     /* columba_row_put: the row is what is put now; what it had by LAST and SET is gone. */
     bool replaces;
-    /* columba_row_delete: the whole row, with all that others put into it now or later. */
+    /* columba_row_delete: the whole row, permanently. Later puts fail with NOT_FOUND. */
     bool for_good;
     /* What LAST and FIRST decide by: Unix milliseconds in the upper 48 bits, a counter in the lower
      * ones. 0: now, by the nodes' clock, and above all that this client has put or read. Not more
@@ -91,13 +91,14 @@ struct columba_row_write {
 
 /* Puts columns into a row; those that it does not name stay. All of them are there for readers at
  * once. A call whose outcome is not known may be repeated with its stamp (columba_future_stamp):
- * then what was put meanwhile stays. TOO_LARGE, INVALID, UNAVAILABLE, TIMEOUT. */
+ * then what was put meanwhile stays. NOT_FOUND: the row was deleted permanently. TOO_LARGE,
+ * INVALID, UNAVAILABLE, TIMEOUT. */
 COLUMBA_API struct columba_future *columba_row_put(struct columba_client *client,
                                                    const struct columba_row_write *write,
                                                    const struct columba_call *call);
 /* Removes these columns from the row (by LAST; of sets the elements that are the values), or
- * with NULL for `columns` all that it had by LAST and SET. What was put by FIRST or GREATEST goes
- * only together with the row, for good. To remove what is not there is no error. */
+ * with NULL for `columns` the whole row. What was put by FIRST or GREATEST goes only together with
+ * the row. To remove what is not there is no error. */
 COLUMBA_API struct columba_future *columba_row_delete(struct columba_client *client,
                                                       const struct columba_row_write *write,
                                                       const struct columba_call *call);
@@ -159,7 +160,8 @@ struct columba_row_condition {
 };
 
 /* Compare-and-set on a row: as columba_row_put, if the row meets the condition. That it does not is
- * no error: columba_future_rows tells `was_changed`, and the row as it is afterwards. These calls
+ * no error: columba_future_rows tells `was_changed`, and the columns that the write or the
+ * condition names, as they are afterwards. These calls
  * and reads with `is_serial` are linearizable among each other, as long as a quorum of all replicas
  * answers; and every read at QUORUM sees what they have answered. A put without a condition takes
  * no part in that: it merges by its stamp. The write has no stamp (INVALID), and the call's

@@ -31,17 +31,17 @@ Of `--greatest` the greatest number stays, of `--first` the first value; `--repl
   ROW  desk since low top                 visits
   work 7    2019  0   9223372036854775807 256
 
-Columns, elements and rows are removed. What stays by its rule goes only for good, and then nothing can be put.
+Columns, elements and rows are removed. After a permanent deletion, a put fails.
 
   $ columba row delete profiles ann home street sum --set tags=new
   $ columba row delete profiles ann work --format json
   {"table":"profiles","partition":"ann","row":"work","done":"delete"}
-  ! {"program":"columba","message":"the row's --first and --greatest columns stay; only --for-good deletes them"}
   $ columba row scan profiles ann
-  ROW  city tags since low top                 visits
-  home Lima vip                                
-  work           2019  0   9223372036854775807 256
+  ROW  city tags
+  home Lima vip
   $ columba row delete profiles ann work --for-good; columba row put profiles ann work desk=8
+  ! columba: put of row work in profiles ann: NOT_FOUND: the row was permanently removed
+  [2]
   $ columba row get profiles ann work
   ! columba: there is no such row
   [2]
@@ -150,7 +150,7 @@ A deletion that would miss what it names fails, and one that finds nothing says 
   ! columba: nothing was deleted: roles is a set; name its elements with --set roles=ELEMENT
   [2]
   $ columba row delete staff all ann since --if-present
-  ! columba: nothing was deleted: since is a --first or --greatest column, which goes only with the whole row and --for-good
+  ! columba: nothing was deleted: since is a --first or --greatest column, which goes only with the whole row
   [2]
   $ columba row delete staff all ann ctiy; columba row delete staff all anne; columba row get staff all ann
   ! columba: the row has no column ctiy
@@ -158,9 +158,7 @@ A deletion that would miss what it names fails, and one that finds nothing says 
   ROW city since roles
   ann Lima 2019  admin
   $ columba row delete staff all ann; columba row delete staff all ann
-  ! columba: the row's --first and --greatest columns stay; only --for-good deletes them
-  ! columba: nothing was deleted: the row has only --first and --greatest columns, which go only with --for-good
-  [2]
+  ! columba: there is no such row
 
 A table shows the first 64 names, and says so where there are more.
 

@@ -2,20 +2,19 @@
 
   $ . "$TRANSCRIPTS/world.sh"; up
 
-Who is refused is shown the row as it is.
+Who is refused is shown the columns that the command names.
 
   $ columba row put names all ann owner=17 --if-present
   ! columba: nothing was changed: the condition does not hold
-  ! columba: there is no such row
   [2]
   $ columba row put names all ann owner=17 --first since=2019 --greatest top=3 --if-absent
   $ columba row put names all ann owner=18 --if-absent
-  ROW owner since top
-  ann 17    2019  3
+  ROW owner
+  ann 17
   ! columba: nothing was changed: the condition does not hold
   [2]
   $ quietly columba row put names all ann note=mine --if-present --format json; gojq -c '.columns |= map(.name)' out
-  {"changed":true,"columns":["note","owner","since","top"],"partition":"all","row":"ann","table":"names"}
+  {"changed":true,"columns":["note"],"partition":"all","row":"ann","table":"names"}
 
 All conditions have to hold. `--if-no` means a column by any rule.
 

@@ -159,7 +159,8 @@ static void write_refused(struct core *core, struct op *op, uint16_t bit, enum c
     COLUMBA_ASSERT(error != COLUMBA_OK && bit != 0);
     write->failed |= bit;
     write->conflicts |= error == ERR_ID_CONFLICT ? bit : 0;
-    if (error == ERR_STALE_MEMBERS || error == ERR_TOO_LARGE || error == ERR_TOO_LATE) {
+    if (error == ERR_STALE_MEMBERS || error == ERR_TOO_LARGE || error == ERR_TOO_LATE ||
+        error == ERR_NOT_FOUND) {
         write->verdict = error;
     }
     write->replica_error = error;

@@ -10,55 +10,64 @@
 #include "node/store/row/key.h"
 #include "node/store/row/loss.h"
 #include "node/store/row/purge.h"
-#include "node/store/row/row.h"
 #include "node/store/row/truncation.h"
+#include "proto/tables/wide_batch.h"
 
-/* A fragment that waits for its row: the state of its operation. */
 struct growth {
     struct message_write write; /* its rows lie in the operation's arena */
     struct answer_to to;
-    struct latch_claim claim;
     growth_gather *gather;
-    unsigned replicas; /* of the partition */
+    struct packed_reader unchecked;
+    struct packed_row row; /* that is being checked */
+    uint64_t token;
     uint64_t newer_stamp;
+    uint32_t replicas;
+    uint32_t count; /* of the rows to check */
+    uint32_t held;
+    struct latch_claim claims[];
 };
 
-bool growth_row(const struct message_write *write, struct slice packed, struct packed_row *out_row)
+static bool row_needs_check(const struct message_write *write, const struct packed_row *row)
 {
-    struct packed_reader reader;
     struct cell deletion;
-    packed_reader_init(&reader, packed);
-    while (packed_reader_next(&reader, out_row)) {
-        if (row_growth_bytes(out_row->row) > 0) {
-            return true;
-        }
-        /* A write that was judged without the fence must be durable before the fence is. */
-        if (out_row->table == TABLE_WIDE && purge_marks_of(out_row->row).fence != 0) {
-            return true;
-        }
-        if (write->reports_loss && out_row->table == TABLE_WIDE &&
-            row_find(out_row->row, COLUMN_WIDE_DELETED, &deletion)) {
+    if (row_growth_bytes(row->row) > 0) {
+        return true;
+    }
+    /* A write that was judged without the fence must be durable before the fence is. */
+    return row->table == TABLE_WIDE &&
+           (purge_marks_of(row->row).fence != 0 ||
+            (write->reports_loss && row_find(row->row, COLUMN_WIDE_DELETED, &deletion)));
+}
+
+static bool row_next(const struct message_write *write, struct packed_reader *rows,
+                     struct packed_row *out_row)
+{
+    while (packed_reader_next(rows, out_row)) {
+        if (row_needs_check(write, out_row)) {
             return true;
         }
     }
     return false;
 }
 
-uint64_t growth_loss(const struct core *core, const struct message_write *write,
-                     const struct packed_row *row, struct slice stored)
+bool growth_needs_check(const struct message_write *write)
 {
-    const bool is_asked = write->reports_loss && row->table == TABLE_WIDE;
-    return is_asked ? row_loss_stamp(stored, row->row, core->unix_ms) : 0;
+    struct packed_reader rows;
+    struct packed_row row;
+    packed_reader_init(&rows, write->packed);
+    return row_next(write, &rows, &row);
 }
 
 static void growth_end(struct core *core, struct op *op)
 {
     struct growth *growth = op->request;
-    latch_release(core, &growth->claim);
+    for (uint32_t i = 0; i < growth->held; i++) {
+        latch_release(core, &growth->claims[i]);
+    }
     op_end(core, op);
 }
 
-static void growth_refuse(struct core *core, struct op *op, enum columba_error error)
+static void growth_reject(struct core *core, struct op *op, enum columba_error error)
 {
     COLUMBA_ASSERT(error != COLUMBA_OK);
     const struct growth *growth = op->request;
@@ -66,39 +75,14 @@ static void growth_refuse(struct core *core, struct op *op, enum columba_error e
     growth_end(core, op);
 }
 
-static enum columba_error growth_judge(const struct core *core, struct growth *growth,
-                                       struct slice packed, struct arena *arena)
+/* The latches are held until others can read what was gathered. */
+static void growth_accept(struct core *core, struct op *op)
 {
-    struct packed_reader reader;
-    struct packed_row stored = {.table = 0};
-    struct packed_row row;
-    bool grows = growth_row(&growth->write, growth->write.packed, &row);
-    COLUMBA_ASSERT(grows);
-    packed_reader_init(&reader, packed);
-    if (!packed_reader_next(&reader, &stored)) {
-        stored.row = slice_of(NULL, 0);
-    }
-    if (row.table == TABLE_WIDE && truncation_outdates(stored.row, row.row)) {
-        return ERR_STALE_MEMBERS; /* request/tables/row_write.h */
-    }
-    growth->newer_stamp = growth_loss(core, &growth->write, &row, stored.row);
-    return row_growth_judge(row.table, stored.row, row.row,
-                            row_growth_max(row.table, growth->replicas), arena);
-}
-
-/* Others look when what was gathered can be read: until it is durable the latch is held. */
-static void row_read(struct core *core, struct op *op, const struct event *event)
-{
-    struct growth *growth = op->request;
-    enum columba_error error = event->read_done.error;
-    if (error == COLUMBA_OK) {
-        error = growth_judge(core, growth, event->read_done.packed, &op->arena);
-    }
-    if (error == COLUMBA_OK) {
-        error = growth->gather(core, &growth->write, &growth->to, growth->newer_stamp);
-    }
+    const struct growth *growth = op->request;
+    const enum columba_error error =
+        growth->gather(core, &growth->write, &growth->to, growth->newer_stamp);
     if (error != COLUMBA_OK) {
-        growth_refuse(core, op, error);
+        growth_reject(core, op, error);
     } else if (batch_has_room(&core->batch)) {
         batch_wait_op(&core->batch, op, growth_end);
     } else {
@@ -106,37 +90,91 @@ static void row_read(struct core *core, struct op *op, const struct event *event
     }
 }
 
-static void row_ask(struct core *core, struct op *op)
+/* STALE_MEMBERS makes the coordinator rewrite the mutation (request/tables/row_write.h). */
+static enum columba_error wide_row_judge(const struct core *core, struct growth *growth,
+                                         struct slice stored)
+{
+    const struct slice mutation = growth->row.row;
+    if (truncation_outdates(stored, mutation)) {
+        return ERR_STALE_MEMBERS;
+    }
+    if (!growth->write.reports_loss) {
+        return COLUMBA_OK;
+    }
+    if (row_loss_is_permanent(stored, mutation)) {
+        return ERR_NOT_FOUND;
+    }
+    if (truncation_overreach(stored, mutation) != 0) {
+        return ERR_STALE_MEMBERS;
+    }
+    const uint64_t newer_stamp = row_loss_stamp(stored, mutation, core->unix_ms);
+    growth->newer_stamp = newer_stamp > growth->newer_stamp ? newer_stamp : growth->newer_stamp;
+    return COLUMBA_OK;
+}
+
+static enum columba_error row_judge(struct core *core, struct growth *growth, struct slice packed)
+{
+    struct packed_reader reader;
+    struct packed_row stored;
+    packed_reader_init(&reader, packed);
+    if (!packed_reader_next(&reader, &stored)) {
+        stored.row = slice_of(nullptr, 0);
+    }
+    const enum columba_error error =
+        growth->row.table == TABLE_WIDE ? wide_row_judge(core, growth, stored.row) : COLUMBA_OK;
+    return error != COLUMBA_OK
+               ? error
+               : row_growth_judge(growth->row.table, stored.row, growth->row.row,
+                                  row_growth_max(growth->row.table, growth->replicas),
+                                  &core->effects.arena);
+}
+
+static void growth_continue(struct core *core, struct op *op);
+
+static void row_received(struct core *core, struct op *op, const struct event *event)
+{
+    enum columba_error error = event->read_done.error;
+    if (error == COLUMBA_OK) {
+        error = row_judge(core, op->request, event->read_done.packed);
+    }
+    if (error == COLUMBA_OK) {
+        growth_continue(core, op);
+    } else {
+        growth_reject(core, op, error);
+    }
+}
+
+static struct row_key key_of(const struct growth *growth)
+{
+    struct row_key key = {.token = growth->token,
+                          .partition = growth->write.partition,
+                          .table = growth->row.table,
+                          .clustering_size = (uint8_t)growth->row.clustering.size};
+    COLUMBA_ASSERT(growth->row.clustering.size <= sizeof(key.clustering));
+    memcpy(key.clustering, growth->row.clustering.data, growth->row.clustering.size);
+    return key;
+}
+
+static void row_locked(struct core *core, struct op *op)
 {
     struct growth *growth = op->request;
-    struct packed_row row;
-    bool grows = growth_row(&growth->write, growth->write.packed, &row);
-    COLUMBA_ASSERT(grows);
-    struct partition partition =
-        partition_of(&core->cluster, growth->write.partition_kind, &growth->write.partition);
-    struct row_key key = {.token = partition.token,
-                          .partition = growth->write.partition,
-                          .table = row.table,
-                          .clustering_size = (uint8_t)row.clustering.size};
-    COLUMBA_ASSERT(row.clustering.size <= sizeof(key.clustering));
-    memcpy(key.clustering, row.clustering.data, row.clustering.size);
-    growth->replicas = partition.replicas->count;
-    op->read_done = row_read;
+    const struct row_key key = key_of(growth);
+    growth->held++;
+    op->read_done = row_received;
     if (!effects_read_row(&core->effects, op_reference(op), &key)) {
-        growth_refuse(core, op, ERR_NO_MEMORY);
+        growth_reject(core, op, ERR_NO_MEMORY);
     }
 }
 
 /* Changes of a conversation come one after the other. An application's rows have nothing to do with
  * each other, and a partition may have many. */
-struct id growth_latch(const struct message_write *write)
+static struct id latch_of(const struct growth *growth)
 {
-    struct id latch = write->partition;
-    struct packed_row row;
-    if (write->partition_kind == PARTITION_WIDE && growth_row(write, write->packed, &row)) {
+    struct id latch = growth->write.partition;
+    if (growth->write.partition_kind == PARTITION_WIDE) {
+        const struct slice key = growth->row.clustering;
         XXH128_canonical_t canonical;
-        XXH128_canonicalFromHash(&canonical,
-                                 XXH3_128bits(row.clustering.data, row.clustering.size));
+        XXH128_canonicalFromHash(&canonical, XXH3_128bits(key.data, key.size));
         for (unsigned i = 0; i < ID_BYTES; i++) {
             latch.bytes[i] ^= canonical.digest[i];
         }
@@ -144,27 +182,69 @@ struct id growth_latch(const struct message_write *write)
     return latch;
 }
 
-bool growth_begin(struct core *core, const struct message_write *write, const struct answer_to *to,
-                  growth_gather *gather)
+static void growth_continue(struct core *core, struct op *op)
 {
-    COLUMBA_ASSERT(gather != NULL);
+    struct growth *growth = op->request;
+    if (growth->held == growth->count) {
+        growth_accept(core, op);
+        return;
+    }
+    const bool has_row = row_next(&growth->write, &growth->unchecked, &growth->row);
+    COLUMBA_ASSERT(has_row);
+    const struct id latch = latch_of(growth);
+    if (!latch_take(core, &growth->claims[growth->held], op, &latch, row_locked)) {
+        growth_reject(core, op, ERR_OVERLOADED);
+    }
+}
+
+/* A change of a message makes one row grow. 0: they are not WIDE rows in ascending order. */
+static uint32_t rows_count(const struct message_write *write)
+{
+    if (write->partition_kind != PARTITION_WIDE) {
+        return 1;
+    }
+    struct packed_reader rows;
+    struct packed_row row;
+    struct slice previous = slice_of(nullptr, 0);
+    uint32_t count = 0;
+    bool is_ordered = true;
+    for (packed_reader_init(&rows, write->packed); row_next(write, &rows, &row); count++) {
+        is_ordered =
+            is_ordered && row.table == TABLE_WIDE && slice_compare(previous, row.clustering) < 0;
+        previous = row.clustering;
+    }
+    return is_ordered || count == 1 ? count : 0;
+}
+
+enum columba_error growth_begin(struct core *core, const struct message_write *write,
+                                const struct answer_to *to, growth_gather *gather)
+{
+    COLUMBA_ASSERT(gather != nullptr);
+    const uint32_t count = rows_count(write);
+    if (count == 0 || count > WIDE_BATCH_ROWS_MAX) {
+        return ERR_MALFORMED;
+    }
     struct op *op = op_begin(core);
-    struct growth *growth = op == NULL ? NULL : op_allocate(op, sizeof(*growth));
-    if (growth == NULL) {
-        if (op != NULL) {
-            op_end(core, op);
-        }
-        return false;
+    if (op == nullptr) {
+        return ERR_OVERLOADED;
     }
-    op->request = growth;
-    growth->write = *write;
-    growth->to = *to;
-    growth->gather = gather;
-    struct id latch = growth_latch(write);
-    if (!op_keep(op, write->packed, &growth->write.packed) ||
-        !latch_take(core, &growth->claim, op, &latch, row_ask)) {
+    struct slice packed;
+    struct growth *growth = op_allocate(op, sizeof(*growth) + (count * sizeof(growth->claims[0])));
+    if (growth == nullptr || !op_keep(op, write->packed, &packed)) {
         op_end(core, op);
-        return false;
+        return ERR_OVERLOADED;
     }
-    return true;
+    const struct partition partition =
+        partition_of(&core->cluster, write->partition_kind, &write->partition);
+    *growth = (struct growth){.write = *write,
+                              .to = *to,
+                              .gather = gather,
+                              .token = partition.token,
+                              .replicas = partition.replicas->count,
+                              .count = count};
+    growth->write.packed = packed;
+    packed_reader_init(&growth->unchecked, packed);
+    op->request = growth;
+    growth_continue(core, op);
+    return COLUMBA_OK;
 }

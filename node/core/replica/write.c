@@ -9,7 +9,6 @@
 #include "node/core/replica/page/dead_runs_kept.h"
 #include "node/core/replica/log/fold.h"
 #include "node/core/replica/growth.h"
-#include "node/core/replica/growth_batch.h"
 #include "node/core/replica/hint_entry.h"
 #include "node/core/replica/look.h"
 #include "node/core/replica/page/newest.h"
@@ -47,8 +46,7 @@ static bool write_may_grow(const struct message_write *write)
 /* Does the fragment make a row grow? */
 static bool write_grows(const struct message_write *write)
 {
-    struct packed_row row;
-    return write_may_grow(write) && !write->is_repair && growth_row(write, write->packed, &row);
+    return write_may_grow(write) && !write->is_repair && growth_needs_check(write);
 }
 
 static enum columba_error form_check(const struct packed_row *row, bool may_grow)
@@ -290,16 +288,10 @@ static void write_take(struct core *core, const struct message_write *write, uin
     struct waiter waiter;
     struct look_messages messages;
     enum columba_error error = COLUMBA_OK;
-    if (growth_is_of_batch(write)) {
-        error = growth_batch_begin(core, write, to, growth_gathered);
+    if (write_grows(write)) {
+        error = growth_begin(core, write, to, growth_gathered);
         if (error != COLUMBA_OK) {
             write_refuse(core, to, error);
-        }
-        return;
-    }
-    if (write_grows(write)) {
-        if (!growth_begin(core, write, to, growth_gathered)) {
-            write_refuse(core, to, ERR_OVERLOADED);
         }
         return;
     }

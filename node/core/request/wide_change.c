@@ -132,7 +132,11 @@ static void change_answer(struct core *core, struct op *op)
         return;
     }
     struct writer columns = writer_of(buffer, change->row.size + 1);
-    wide_row_show(change->row, change->judged_ms, change->names, &columns);
+    if (change->asked.shows_named) {
+        wide_row_show_named(change->row, change->judged_ms, &change->asked, &columns);
+    } else {
+        wide_row_show(change->row, change->judged_ms, change->names, &columns);
+    }
     *row = (struct message_wide_row){.key = change->asked.key, .columns = writer_done(&columns)};
     message->wide_page = (struct message_wide_page){
         .rows = row, .row_count = row->columns.size > 0, .was_changed = change->is_decided};
@@ -270,7 +274,7 @@ static void other_finish(struct core *core, struct op *op, struct slice fragment
 {
     const bool is_fragment = row_check(TABLE_WIDE, fragment) == COLUMBA_OK;
     const uint64_t stamp = is_fragment ? wide_row_newest(fragment) : 0;
-    /* Columns by GREATEST have no stamp, and nothing but a removal for good removes them. */
+    /* Columns by GREATEST have no stamp, so their age is unknown. */
     const bool is_outlived = stamp != 0 && wide_stamp_is_outlived(core, stamp);
     if (is_outlived && !clock_has_settled(core)) {
         change_refuse(core, op, ERR_UNAVAILABLE,
@@ -353,7 +357,7 @@ static uint64_t presence_stamp(struct slice stored)
     while (is_read && row_reader_next(&reader, &cell)) {
         if (cell.column == COLUMN_WIDE_DELETED) {
             removed = cell.timestamp;
-        } else if (oldest == 0 || cell.timestamp < oldest) {
+        } else if (cell.timestamp != 0 && (oldest == 0 || cell.timestamp < oldest)) {
             oldest = cell.timestamp;
         }
     }
@@ -429,7 +433,7 @@ static bool fence_check(struct core *core, struct op *op)
 static void change_propose(struct core *core, struct op *op)
 {
     const struct change *change = op->request;
-    uint64_t newest = wide_row_newest(change->row);
+    uint64_t newest = truncation_latest(change->row);
     if (change_gives_up(core, op)) {
         return;
     }
@@ -551,7 +555,7 @@ static void row_heard(struct core *core, struct op *op)
         fence_store(core, op);
     } else if (change->asked.columns.size > 0 && row_find(change->row, COLUMN_WIDE_GONE, &gone)) {
         /* Else each who asks for a row that is not there would be told that it is his. */
-        change_refuse(core, op, ERR_NOT_FOUND, "the row was permanently removed");
+        change_refuse(core, op, ERR_NOT_FOUND, WIDE_ROW_IS_GONE);
     } else {
         change_propose(core, op);
     }

@@ -20,10 +20,11 @@
 #include "node/store/row/key.h"
 #include "node/store/row/loss.h"
 #include "node/store/row/row.h"
+#include "node/store/row/truncation.h"
 #include "proto/wide.h"
 
 /* A removal: its row, key, table and lengths. */
-#define REMOVAL_BYTES (KEY_CLUSTERING_MAX_BYTES + 32u)
+#define REMOVAL_BYTES (KEY_CLUSTERING_MAX_BYTES + TRUNCATION_ROW_BYTES + 8u)
 
 struct clearing {
     struct guarded_write write; /* first, for guarded_write_start */
@@ -61,6 +62,19 @@ static bool is_there(struct core *core, struct slice row, struct writer scratch)
     return scratch.at > scratch.begin;
 }
 
+/* The FIRST and GREATEST cells of a row that was written after the request may be newer, and stay.
+ */
+static struct slice removal_make(const struct core *core, struct clearing *clearing,
+                                 struct slice stored, uint8_t buffer[TRUNCATION_ROW_BYTES])
+{
+    const struct slice removal = truncation_mutation(clearing->stamp, true, buffer);
+    const uint64_t later = truncation_overreach(stored, removal);
+    const uint64_t newer =
+        later != 0 ? later : row_loss_stamp(stored, removal, clock_message_ms(core));
+    clearing->newer_stamp = newer > clearing->newer_stamp ? newer : clearing->newer_stamp;
+    return later != 0 ? truncation_mutation(clearing->stamp, false, buffer) : removal;
+}
+
 /* Removals of all rows that were read. False: no memory. */
 static bool removals_make(struct core *core, struct op *op, struct slice *out_packed)
 {
@@ -70,21 +84,17 @@ static bool removals_make(struct core *core, struct op *op, struct slice *out_pa
     size_t room = read->row_count * (size_t)REMOVAL_BYTES + 1;
     uint8_t *bytes = op_allocate(op, room);
     uint8_t *scratch = effects_allocate(&core->effects, read->packed.size + 1);
-    const struct message_wide_write removal = {.removal = WIDE_REMOVES_ROW,
-                                               .key = slice_of_text("any")};
-    struct slice row = wide_row_make(&removal, clearing->stamp, &core->effects.arena);
+    uint8_t buffer[TRUNCATION_ROW_BYTES];
     struct packed_reader reader;
     struct packed_row packed;
-    if (bytes == NULL || scratch == NULL || row.size == 0) {
+    if (bytes == NULL || scratch == NULL) {
         return false;
     }
     struct writer writer = writer_of(bytes, room);
     packed_reader_init(&reader, read->packed);
     while (packed_reader_next(&reader, &packed)) {
         if (is_there(core, packed.row, writer_of(scratch, read->packed.size + 1))) {
-            const uint64_t newer = row_loss_stamp(packed.row, row, clock_message_ms(core));
-            clearing->newer_stamp = newer > clearing->newer_stamp ? newer : clearing->newer_stamp;
-            packed.row = row;
+            packed.row = removal_make(core, clearing, packed.row, buffer);
             packed_row_write(&writer, &packed);
         }
     }

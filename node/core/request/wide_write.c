@@ -80,12 +80,15 @@ static void wide_written(struct core *core, struct op *op)
 {
     const struct row_write *writing = op->request;
     if (op->status.error == COLUMBA_OK && writing->write.reports_loss &&
-        op->write->newer_stamp != 0) {
-        op->status = wide_loss_status(core, op->write->newer_stamp);
+        writing->newer_stamp != 0) {
+        op->status = wide_loss_status(core, writing->newer_stamp);
         op->status.outcome_unknown = !writing->is_one_cell;
     }
     if (op->status.error == ERR_TOO_LARGE) {
         op->status.text = slice_of_text(WIDE_ROW_IS_FULL);
+    } else if (op->status.error == ERR_NOT_FOUND) {
+        op->status.text = slice_of_text(WIDE_ROW_IS_GONE);
+        op->status.needed = op->status.received = 0; /* no replica was missing */
     }
     op_finish(core, op);
 }

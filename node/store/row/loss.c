@@ -2,6 +2,7 @@
 
 #include "node/store/row/cell.h"
 #include "node/store/row/purge.h"
+#include "node/store/row/truncation.h"
 
 /* 0: the row has no tombstone. */
 static uint64_t deletion_stamp(struct slice row)
@@ -35,6 +36,17 @@ static uint64_t higher(uint64_t one, uint64_t other)
     return one > other ? one : other;
 }
 
+/* The stored generation, if its cells outlive a mutation that begins an older one. */
+static uint64_t generation_loss(struct slice stored, struct slice mutation)
+{
+    const uint64_t begun = truncation_generation(mutation);
+    if (begun == 0 || !truncation_needs_generation(stored)) {
+        return 0;
+    }
+    const uint64_t generation = truncation_generation(stored);
+    return generation > begun ? generation : 0;
+}
+
 /* Both rows have their cells in order, so each is walked once. */
 uint64_t row_loss_stamp(struct slice stored, struct slice mutation, uint64_t unix_ms)
 {
@@ -47,7 +59,7 @@ uint64_t row_loss_stamp(struct slice stored, struct slice mutation, uint64_t uni
     }
     const uint64_t deleted = deletion_stamp(stored);
     const uint64_t deletes = deletion_stamp(mutation);
-    uint64_t loss = 0;
+    uint64_t loss = generation_loss(stored, mutation);
     bool has_old = cell_next(&olds, &old);
     bool has_new = cell_next(&news, &new);
     while (has_old || has_new) {
@@ -63,4 +75,19 @@ uint64_t row_loss_stamp(struct slice stored, struct slice mutation, uint64_t uni
         has_new = order >= 0 ? cell_next(&news, &new) : has_new;
     }
     return loss;
+}
+
+bool row_loss_is_permanent(struct slice stored, struct slice mutation)
+{
+    struct row_reader reader;
+    struct cell cell;
+    if (!row_find(stored, COLUMN_WIDE_GONE, &cell) || !row_reader_init(&reader, mutation)) {
+        return false;
+    }
+    while (row_reader_next(&reader, &cell)) {
+        if (cell.subkey.size > 0 && !cell_is_dead_by(&cell, 0)) {
+            return true;
+        }
+    }
+    return false;
 }

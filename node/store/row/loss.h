@@ -5,8 +5,11 @@
 #include "node/store/row/row.h"
 
 /* The highest timestamp in `stored` that keeps the row from showing what the mutation asks for, at
- * the time `unix_ms`. 0: there is none, as for a retry. Only LAST and ELEMENT cells and the row's
- * tombstone merge by the later timestamp, so no others count. `stored` may be empty. */
+ * the time `unix_ms`. 0: there is none, as for a retry. FIRST and GREATEST cells do not merge
+ * by the later timestamp, so they count only where they outlive a deletion, and then with their
+ * generation. `stored` may be empty. */
 uint64_t row_loss_stamp(struct slice stored, struct slice mutation, uint64_t unix_ms);
+/* Whether the mutation puts a column into a row that was deleted permanently. */
+bool row_loss_is_permanent(struct slice stored, struct slice mutation);
 
 #endif

@@ -37,6 +37,29 @@ bool truncation_outdates(struct slice stored, struct slice mutation)
            truncation_needs_generation(mutation);
 }
 
+uint64_t truncation_latest(struct slice row)
+{
+    struct row_reader reader;
+    struct cell cell;
+    uint64_t latest = truncation_generation(row);
+    const bool is_row = row_reader_init(&reader, row);
+    while (is_row && row_reader_next(&reader, &cell)) {
+        latest = cell.timestamp > latest ? cell.timestamp : latest;
+    }
+    return latest;
+}
+
+uint64_t truncation_overreach(struct slice stored, struct slice mutation)
+{
+    const uint64_t generation = truncation_generation(mutation);
+    if (generation <= truncation_generation(stored) || truncation_needs_generation(mutation) ||
+        !truncation_needs_generation(stored)) {
+        return 0;
+    }
+    const uint64_t latest = truncation_latest(stored);
+    return latest > generation ? latest : 0;
+}
+
 static void generation_write(struct row_writer *row, uint64_t generation)
 {
     uint8_t value[sizeof(generation)];
@@ -76,10 +99,10 @@ struct slice truncation_renewal(struct slice stored, uint64_t stamp,
 struct slice truncation_rebase(struct slice stored, struct slice mutation, uint64_t stamp,
                                struct arena *arena)
 {
-    COLUMBA_ASSERT(truncation_generation(mutation) == 0);
     if (!truncation_outdates(stored, mutation)) {
         return mutation;
     }
+    COLUMBA_ASSERT(truncation_generation(mutation) == 0);
     const uint64_t generation = truncation_generation(stored);
     const size_t size = mutation.size + TRUNCATION_ROW_BYTES;
     uint8_t *buffer = arena_allocate(arena, size);

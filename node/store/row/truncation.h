@@ -1,10 +1,10 @@
 /*
- * How truncating a table removes a row's FIRST and GREATEST cells, which no timestamp can
- * (docs/internals/design/storage.md).
+ * How deleting a row or truncating its table removes its FIRST and GREATEST cells, which no
+ * timestamp can (docs/internals/design/storage.md).
  *
  * A version of a WIDE row has a generation: the value of its TRUNCATED cell, or 0. A merge keeps
  * these cells only from the versions of the highest generation. That is a join, because it orders
- * versions by generation first. A write that is meant to outlast a truncation must therefore carry
+ * versions by generation first. A write that is meant to outlast a deletion must therefore carry
  * the row's generation.
  */
 #ifndef COLUMBA_NODE_STORE_TRUNCATION_H
@@ -20,6 +20,11 @@ uint64_t truncation_generation(struct slice row);
 bool truncation_needs_generation(struct slice row);
 /* Whether a merge with the stored row would drop cells of the mutation for their generation. */
 bool truncation_outdates(struct slice stored, struct slice mutation);
+/* The highest of the row's timestamps and its generation. 0: it has neither. */
+uint64_t truncation_latest(struct slice row);
+/* If the mutation is a deletion whose generation may drop cells that were put after it: the stored
+ * row's latest timestamp. Otherwise 0. */
+uint64_t truncation_overreach(struct slice stored, struct slice mutation);
 
 /* The mutation that deletes a row at `stamp`, and may begin the generation `stamp`. */
 struct slice truncation_mutation(uint64_t stamp, bool begins_generation,
@@ -28,8 +33,8 @@ struct slice truncation_mutation(uint64_t stamp, bool begins_generation,
  * so repeated truncations do not keep the row from being purged. */
 struct slice truncation_renewal(struct slice stored, uint64_t stamp,
                                 uint8_t buffer[TRUNCATION_ROW_BYTES]);
-/* What to write in place of a mutation of generation 0 with this timestamp. One from before the
- * truncation has no effect. Empty: no memory. */
+/* What to write in place of a client's mutation with this timestamp. A put from before the row's
+ * generation has no effect. Empty: no memory. */
 struct slice truncation_rebase(struct slice stored, struct slice mutation, uint64_t stamp,
                                struct arena *arena);
 

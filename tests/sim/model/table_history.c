@@ -80,6 +80,10 @@ static const char *origin_check(const struct table_history *history, const struc
             is_before(clear, read->began)) {
             return "a row has outlasted the truncation of its table, or has come back";
         }
+        if (clear->kind == TABLE_DELETE && may_have_written(clear, read, pair) &&
+            is_before(clear, read->began)) {
+            return "a column has outlasted the deletion of its row, or has come back";
+        }
     }
     return NULL;
 }
@@ -88,7 +92,7 @@ static const char *origin_check(const struct table_history *history, const struc
 struct demands {
     uint32_t newest;   /* acknowledged batch */
     uint32_t deletion; /* the newest that may have been applied */
-    uint32_t lasting;  /* the newest acknowledged put that the clear cannot have touched */
+    uint32_t lasting;  /* the newest acknowledged put that no clear or deletion can have touched */
 };
 
 static struct demands demands_find(const struct table_history *history,
@@ -96,6 +100,7 @@ static struct demands demands_find(const struct table_history *history,
 {
     struct demands demands = {0};
     const struct table_call *clear = NULL;
+    const struct table_call *deletion = NULL;
     for (uint32_t i = 1; i <= history->count; i++) {
         const struct table_call *call = &history->calls[i];
         if (call->kind == TABLE_CLEAR) {
@@ -105,10 +110,15 @@ static struct demands demands_find(const struct table_history *history,
         if (!may_have_written(call, read, pair)) {
             continue;
         }
-        demands.deletion = call->kind == TABLE_DELETE ? i : demands.deletion;
+        if (call->kind == TABLE_DELETE) {
+            deletion = call;
+            demands.deletion = i;
+            demands.lasting = 0;
+        }
         if (is_before(call, read->began)) {
             const bool is_safe =
-                clear == NULL || (is_before(clear, call->began) && !clear->was_repeated);
+                (clear == NULL || (is_before(clear, call->began) && !clear->was_repeated)) &&
+                (deletion == NULL || is_before(deletion, call->began));
             demands.newest = i;
             demands.lasting = call->kind == TABLE_PUT && is_safe ? i : demands.lasting;
         }
@@ -132,7 +142,7 @@ static const char *row_check(const struct table_history *history, const struct t
     }
     if (shown->by[WIDE_GREATEST] < demands.lasting ||
         (demands.lasting != 0 && shown->by[WIDE_FIRST] == 0)) {
-        return "a first or greatest column is lost that was put after the last truncation";
+        return "a first or greatest column is lost that was put after the last deletion";
     }
     return NULL;
 }

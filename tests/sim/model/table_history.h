@@ -7,6 +7,7 @@
  *
  *   - a row shows only what a batch has put there that was not rejected;
  *   - nothing that was acknowledged before a finished clear ever shows again;
+ *   - nothing from before an acknowledged deletion ever shows again;
  *   - both rows of an acknowledged batch show it or something later, unless a clear may have come
  *     after it;
  *   - a listing counts the rows of each acknowledged put that nothing later may have deleted;

@@ -80,17 +80,44 @@ static void known_raise(struct wide_history *history, uint8_t row, uint64_t stam
     *known = stamp > *known ? stamp : *known;
 }
 
-static void greatest_raise(struct wide_history *history, uint8_t row, uint32_t number)
+/* The number was put, or shown, after the removal that the question knew of. */
+static void greatest_raise(struct wide_history *history, const struct wide_question *question,
+                           uint8_t row, uint32_t number)
 {
+    const uint64_t removed = question->known.removed[row];
+    uint64_t *after = &history->known.greatest_after[row];
     uint32_t *greatest = &history->known.greatest[row];
-    *greatest = number > *greatest ? number : *greatest;
+    if (removed > *after || (removed == *after && number > *greatest)) {
+        *after = removed;
+        *greatest = number;
+    }
 }
 
-void wide_history_acknowledged(struct wide_history *history, const struct wide_question *question)
+/* That may have been stored; 0: there is none. */
+static uint64_t latest_removal(const struct wide_history *history, uint8_t row)
 {
-    known_raise(history, question->row, history->writes[question->write].stamp);
-    if (!history->writes[question->write].is_removal && has_greatest(question->row)) {
-        greatest_raise(history, question->row, question->write);
+    uint64_t latest = 0;
+    for (uint32_t i = 1; i <= history->write_count; i++) {
+        if (history->writes[i].row == row && history->writes[i].is_removal &&
+            !history->writes[i].is_refused && history->writes[i].stamp > latest) {
+            latest = history->writes[i].stamp;
+        }
+    }
+    return latest;
+}
+
+void wide_history_acknowledged(struct wide_history *history, const struct wide_question *question,
+                               uint64_t newer_stamp)
+{
+    const uint8_t row = question->row;
+    const uint64_t stamp = history->writes[question->write].stamp;
+    known_raise(history, row, stamp);
+    if (!history->writes[question->write].is_removal) {
+        if (has_greatest(row) && stamp > question->known.removed[row]) {
+            greatest_raise(history, question, row, question->write);
+        }
+    } else if (newer_stamp == 0 && stamp > history->known.removed[row]) {
+        history->known.removed[row] = stamp;
     }
 }
 
@@ -181,7 +208,8 @@ static const char *row_check(struct wide_history *history, const struct wide_que
     if (shown->a != shown->b || shown->a_stamp != shown->b_stamp) {
         return "a row shows half of a put";
     }
-    if (shown->m < question->known.greatest[row]) {
+    if (shown->m < question->known.greatest[row] &&
+        latest_removal(history, row) <= question->known.greatest_after[row]) {
         return "a greatest value has become less";
     }
     if ((shown->a != 0 && !is_put(history, row, shown->a)) ||
@@ -189,7 +217,10 @@ static const char *row_check(struct wide_history *history, const struct wide_que
         (shown->a != 0 && history->writes[shown->a].stamp != shown->a_stamp)) {
         return "a row shows what nobody put there, or what was refused";
     }
-    greatest_raise(history, row, shown->m);
+    if (shown->m != 0 && history->writes[shown->m].stamp < question->known.removed[row]) {
+        return "a greatest value has outlasted the removal of its row, or has come back";
+    }
+    greatest_raise(history, question, row, shown->m);
     if (shown->a == 0) {
         return absence_check(history, question, row);
     }

@@ -8,7 +8,8 @@
  *   - a scan shows every row in its range, in order, unless a removal may have taken it.
  *
  * Each put writes its number by LAST as `a` and `b`, which so are always alike, and to every other
- * row by GREATEST as `m`, which no removal takes.
+ * row by GREATEST as `m`. That never shows a put from before an acknowledged removal. It never
+ * falls while the latest removal is one that was acknowledged before the put began.
  */
 #ifndef COLUMBA_SIM_WIDE_HISTORY_H
 #define COLUMBA_SIM_WIDE_HISTORY_H
@@ -22,8 +23,10 @@
 #define WIDE_WRITES_MAX 4096u
 
 struct wide_known {
-    uint64_t stamp[WIDE_ROWS];    /* `a` and `b` are not older than this */
-    uint32_t greatest[WIDE_ROWS]; /* nor `m` less */
+    uint64_t stamp[WIDE_ROWS];          /* `a` and `b` are not older than this */
+    uint64_t removed[WIDE_ROWS];        /* the latest removal that has lost to nothing */
+    uint32_t greatest[WIDE_ROWS];       /* `m` is not less, unless a removal is later than … */
+    uint64_t greatest_after[WIDE_ROWS]; /* … this one */
 };
 
 struct wide_history {
@@ -58,7 +61,8 @@ struct wide_question wide_question_write(struct wide_history *history, uint8_t r
 /* The same is asked again, or for the first time. It points to the question. */
 struct message wide_question_ask(const struct wide_history *history, struct wide_question *question,
                                  const struct id *partition);
-void wide_history_acknowledged(struct wide_history *history, const struct wide_question *question);
+void wide_history_acknowledged(struct wide_history *history, const struct wide_question *question,
+                               uint64_t newer_stamp);
 /* Of a write that met its level, and was told this timestamp, or 0. NULL, or what is wrong. */
 const char *wide_history_loss(const struct wide_history *history,
                               const struct wide_question *question, uint64_t newer_stamp);

@@ -96,7 +96,7 @@ static bool write_take(struct player *player, const struct message *answer)
             findings_add(&player->players->world->findings, "%s (row %u)", problem,
                          player->question.row);
         }
-        wide_history_acknowledged(history, &player->question);
+        wide_history_acknowledged(history, &player->question, answer->status.newer_stamp);
         return true;
     }
     player->may_be_stored = player->may_be_stored || !is_told || answer->status.outcome_unknown;

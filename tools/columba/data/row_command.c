@@ -155,7 +155,7 @@ static enum tool_exit row_changed(const struct row_tool *row, struct columba_fut
     if (page && !was_changed && !row->tool->is_json) {
         tool_say(row->tool, "nothing was changed: the condition does not hold");
     }
-    if (page && (!was_changed || row->tool->is_json)) {
+    if (page && ((!was_changed && page->row_count > 0) || row->tool->is_json)) {
         json_t *found = found_json(row, page);
         json_object_set_new(found, "changed", json_boolean(was_changed));
         found_print(row, found);
@@ -540,8 +540,7 @@ enum tool_exit row_command(struct tool *tool, int argc, const char **argv)
          "put, delete: only if the row exists", NULL},
         {"serial", 0, POPT_ARG_NONE, &options.is_serial, 0,
          "get: first complete any interrupted conditional write", NULL},
-        {"all", 0, POPT_ARG_NONE, &options.is_all, 0,
-         "delete: all rows of the partition (except --first and --greatest columns)", NULL},
+        {"all", 0, POPT_ARG_NONE, &options.is_all, 0, "delete: all rows of the partition", NULL},
         {"from", 0, POPT_ARG_STRING, &options.from, 0,
          "scan, delete: start of the range (inclusive)", "ROW"},
         {"to", 0, POPT_ARG_STRING, &options.to, 0, "scan, delete: end of the range (exclusive)",

@@ -3,14 +3,13 @@
 #include <string.h>
 
 #define RULE_BIT(rule) (1u << (unsigned)(rule))
-#define RULES_REMOVABLE (RULE_BIT(COLUMBA_RULE_LAST) | RULE_BIT(COLUMBA_RULE_SET))
 
-/* The rules of the row's columns with this name, or of all of them for NULL. */
+/* The rules of the row's columns with this name. */
 static unsigned rules_of(const struct columba_row *row, const char *name)
 {
     unsigned rules = 0;
     for (size_t i = 0; i < row->column_count; i++) {
-        if (name == NULL || strcmp(row->columns[i].name, name) == 0) {
+        if (strcmp(row->columns[i].name, name) == 0) {
             rules |= RULE_BIT(row->columns[i].rule);
         }
     }
@@ -33,27 +32,10 @@ static bool name_check(struct tool *tool, const struct columba_row *row, const c
     } else {
         tool_say(tool,
                  "nothing was deleted: %s is a --first or --greatest column, which goes only with "
-                 "the whole row and --for-good",
+                 "the whole row",
                  name);
     }
     return false;
-}
-
-static bool whole_check(struct tool *tool, const struct columba_row *row, bool warns)
-{
-    const unsigned rules = rules_of(row, NULL);
-    if (rules != 0 && (rules & RULES_REMOVABLE) == 0) {
-        tool_say(tool, "nothing was deleted: the row has only --first and --greatest columns, "
-                       "which go only with --for-good");
-        return false;
-    }
-    if (rules == 0 && warns) {
-        tool_warn(tool, "there is no such row");
-    } else if ((rules & ~RULES_REMOVABLE) != 0 && warns) {
-        tool_warn(tool, "the row's --first and --greatest columns stay; only --for-good deletes "
-                        "them");
-    }
-    return true;
 }
 
 static bool row_check(struct tool *tool, const struct columba_row *row,
@@ -65,7 +47,10 @@ static bool row_check(struct tool *tool, const struct columba_row *row,
             return false;
         }
     }
-    return removal->column_count > 0 || whole_check(tool, row, warns);
+    if (removal->column_count == 0 && row->column_count == 0 && warns) {
+        tool_warn(tool, "there is no such row");
+    }
+    return true;
 }
 
 bool row_removal_check(struct tool *tool, const struct columba_row_write *removal, bool warns)

@@ -119,10 +119,11 @@ static void put_landed(struct flight *flight, struct columba_future *future, voi
 {
     struct job *job = user;
     (void)flight;
-    if (columba_future_code(future) != COLUMBA_ERROR_OK) {
+    const bool is_rejected = columba_future_code(future) == COLUMBA_ERROR_NOT_FOUND;
+    if (columba_future_code(future) != COLUMBA_ERROR_OK && !is_rejected) {
         job_fail(job, future);
-    } else if (job->was_missing) {
-        /* A put to a permanently deleted row succeeds without effect. Only a read shows that. */
+    } else if (job->was_missing || is_rejected) {
+        /* A node of 0.6.0 acknowledges a put to a permanently deleted row. A read shows that. */
         job_read(job, check_landed);
         return;
     } else {

@@ -219,9 +219,9 @@ class Rows(Connection):
     async def delete_row(self, table: str, partition: Data, row: Data,
                          columns: Selection | None = None, *, permanently: bool = False,
                          stamp: int | None = None) -> int:
-        """Deletes columns and elements; by default, all but "first" and "greatest" ones.
+        """Deletes columns and elements; by default, the whole row.
 
-        `permanently` deletes those too, and makes later writes to the row ineffective.
+        After a deletion with `permanently`, puts to the row raise NOT_FOUND.
         """
         write = c_write(table, partition, row, to_delete(columns), for_good=permanently,
                         stamp=stamp)
@@ -243,6 +243,7 @@ class Rows(Connection):
                          replace: bool = False) -> Outcome[Row | None]:
         """put_row, if the row `exists` or not, `has` these values and `lacks` these columns.
 
+        The outcome has the columns that the call names, as they are afterwards.
         After an error with `outcome_unknown`, read the row with `serial` before you repeat it.
         """
         write = c_write(table, partition, row, columns, replaces=replace)

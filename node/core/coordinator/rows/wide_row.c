@@ -4,11 +4,13 @@
 #include "base/hlc.h"
 #include "base/name.h"
 #include "node/store/row/row.h"
+#include "node/store/row/truncation.h"
 #include "proto/wide.h"
 
 /* Beside a column's own bytes: those of its cell, and of what the row begins with. */
 #define CELL_ENVELOPE_BYTES 8u
 #define ROW_BEGIN_BYTES 32u
+static_assert(ROW_BEGIN_BYTES >= TRUNCATION_ROW_BYTES);
 /* A hundred years and more. */
 #define LIFETIME_MAX_MS (UINT32_MAX * UINT64_C(1000))
 
@@ -143,12 +145,15 @@ struct slice wide_row_make(const struct message_wide_write *write, uint64_t stam
     if (bytes == NULL) {
         return slice_of(NULL, 0);
     }
+    if (write->removal == WIDE_REMOVES_ROW && write->columns.size == 0) {
+        return truncation_mutation(stamp, true, bytes);
+    }
     row_writer_init(&row, bytes, room);
     if (write->removal == WIDE_REMOVES_FOR_GOOD) {
         row_writer_cell(&row, &(struct cell){.column = COLUMN_WIDE_GONE, .timestamp = stamp});
     } else if (write->removal == WIDE_REMOVES_ROW) {
         /* What takes the row's place is not removed with it. */
-        uint64_t until = write->columns.size > 0 ? stamp - 1 : stamp;
+        const uint64_t until = stamp - 1;
         row_writer_cell(&row, &(struct cell){.column = COLUMN_WIDE_DELETED, .timestamp = until});
     }
     while (wide_column_next(&reader, &column)) {
@@ -341,6 +346,36 @@ bool wide_row_meets(struct slice row, uint64_t unix_ms, const struct message_wid
     return change->presence != (first.has_column ? WIDE_IS_ABSENT : WIDE_IS_PRESENT) &&
            conditions_hold(first, change->has, true) &&
            conditions_hold(first, change->lacks, false);
+}
+
+/* The columns are in order, and must be asked for in order. */
+static bool columns_name(struct reader *columns, struct wide_column wanted)
+{
+    struct reader ahead = *columns;
+    struct wide_column column;
+    while (wide_column_next(&ahead, &column)) {
+        column.value = wanted.value; /* an element names its whole set */
+        const int order = wide_column_compare(&column, &wanted);
+        if (order >= 0) {
+            return order == 0;
+        }
+        *columns = ahead;
+    }
+    return false;
+}
+
+void wide_row_show_named(struct slice row, uint64_t unix_ms,
+                         const struct message_wide_change *change, struct writer *columns)
+{
+    struct reader written = reader_of(change->columns);
+    struct reader had = reader_of(change->has);
+    struct reader lacked = reader_of(change->lacks);
+    for (struct shown shown = shown_first(row, unix_ms); shown.has_column; shown_next(&shown)) {
+        if (columns_name(&written, shown.column) || columns_name(&had, shown.column) ||
+            columns_name(&lacked, shown.column)) {
+            wide_column_write(columns, &shown.column);
+        }
+    }
 }
 
 uint64_t wide_row_newest(struct slice row)

@@ -15,6 +15,7 @@
 #define WIDE_NAMES_MAX 64u
 
 #define WIDE_ROW_IS_FULL "the row is full: its columns may total at most 128 KiB"
+#define WIDE_ROW_IS_GONE "the row was permanently removed"
 
 /* NULL: it can be stored. Else what is wrong with it. */
 const char *wide_write_problem(const struct message_wide_write *write);
@@ -49,5 +50,8 @@ bool wide_names_are_valid(struct slice names);
 /* What is to be seen of a stored row at that time, of these names (empty: of all): columns. Nothing
  * is written where there is none, and never more than the row has bytes. */
 void wide_row_show(struct slice row, uint64_t unix_ms, struct slice names, struct writer *columns);
+/* The same for the columns that a change without a problem names, in its write or its condition. */
+void wide_row_show_named(struct slice row, uint64_t unix_ms,
+                         const struct message_wide_change *change, struct writer *columns);
 
 #endif

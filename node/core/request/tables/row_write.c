@@ -4,11 +4,12 @@
 #include "node/core/coordinator/levels.h"
 #include "node/core/coordinator/records/row_fetch.h"
 #include "node/core/coordinator/rows/partition_naming.h"
+#include "node/core/coordinator/write.h"
 #include "node/core/state.h"
 #include "node/store/row/key.h"
 #include "node/store/row/truncation.h"
 
-/* Each further attempt has met another truncation. */
+/* Each further attempt has met another deletion. */
 #define ATTEMPTS_MAX 3U
 
 /* It is op->request while the rows are read. */
@@ -27,14 +28,37 @@ static void rebase_fail(struct core *core, struct op *op, struct row_write *writ
     writing->done(core, op);
 }
 
+static void loss_note(struct row_write *writing, uint64_t newer_stamp)
+{
+    writing->newer_stamp = newer_stamp > writing->newer_stamp ? newer_stamp : writing->newer_stamp;
+}
+
+/* The result may lie in the buffer. Empty: no memory. */
+static struct slice mutation_rebase(struct core *core, struct row_write *writing,
+                                    struct slice stored, struct slice mutation,
+                                    uint8_t buffer[TRUNCATION_ROW_BYTES])
+{
+    const uint64_t later = writing->write.reports_loss ? truncation_overreach(stored, mutation) : 0;
+    if (later != 0) {
+        loss_note(writing, later);
+        return truncation_mutation(writing->stamp, false, buffer);
+    }
+    const uint64_t generation = truncation_generation(stored);
+    if (truncation_outdates(stored, mutation) && generation >= writing->stamp) {
+        loss_note(writing, generation);
+    }
+    return truncation_rebase(stored, mutation, writing->stamp, &core->effects.arena);
+}
+
 static bool row_rebase(struct core *core, struct op *op, struct slice stored)
 {
     struct rebase *rebase = op->request;
     struct packed_row row;
+    uint8_t buffer[TRUNCATION_ROW_BYTES];
     const bool has_row = packed_reader_next(&rebase->original, &row);
     COLUMBA_ASSERT(has_row);
     if (row.table == TABLE_WIDE) {
-        row.row = truncation_rebase(stored, row.row, rebase->writing->stamp, &core->effects.arena);
+        row.row = mutation_rebase(core, rebase->writing, stored, row.row, buffer);
     }
     if (row.row.size == 0) {
         op->status.error = ERR_NO_MEMORY;
@@ -118,7 +142,8 @@ static bool rows_need_generation(struct slice packed)
     struct packed_row row;
     packed_reader_init(&reader, packed);
     while (packed_reader_next(&reader, &row)) {
-        if (row.table == TABLE_WIDE && truncation_needs_generation(row.row)) {
+        if (row.table == TABLE_WIDE &&
+            (truncation_needs_generation(row.row) || truncation_generation(row.row) != 0)) {
             return true;
         }
     }
@@ -130,6 +155,7 @@ static void attempt_done(struct core *core, struct op *op)
     struct row_write *writing = op->request;
     if (op->status.error == COLUMBA_OK) {
         partition_naming_confirm(core, op, writing->naming_mark);
+        loss_note(writing, op->write->newer_stamp);
     }
     if (op->status.error != ERR_STALE_MEMBERS || !rows_need_generation(writing->original)) {
         writing->done(core, op);

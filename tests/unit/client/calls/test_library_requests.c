@@ -56,6 +56,8 @@ static void was_asked(int line, struct message expected)
         expected.wide_write.reports_loss = !expected.wide_write.only_names;
     } else if (expected.type == MESSAGE_WIDE_CLEAR) {
         expected.wide_clear.reports_loss = true;
+    } else if (expected.type == MESSAGE_WIDE_CHANGE) {
+        expected.wide_change.shows_named = true;
     }
     const struct request_kind *kind = request_kind_of(asked.type);
     if (kind != NULL && kind->repeat == REQUEST_REPEAT_ORDERED) { /* by the clock */
@@ -667,7 +669,7 @@ static void the_first_mistake_about_a_row_is_told(void **state)
     THEN(two[1].name = letters(64), TOO_LARGE, "its element has 65537 bytes, and the limit is 128");
     THEN(two[1].rule = COLUMBA_RULE_FIRST, TOO_LARGE,
          "value has 65537 bytes, and the limit is 65536");
-    THEN(two[1].value_bytes = 0, INVALID, "remove the whole row permanently");
+    THEN(two[1].value_bytes = 0, INVALID, "remove the whole row");
     THEN(two[1] = two[0], INVALID, "column b is given twice");
     THEN(write.column_count = 1, INVALID, "`replaces` applies only to a put");
     THEN(write.replaces = false, INVALID, "a permanent removal covers the whole row");

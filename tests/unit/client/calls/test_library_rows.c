@@ -173,6 +173,31 @@ static void columns_have_limits(void **state)
     end();
 }
 
+static void a_put_of_any_number_of_elements_is_too_large_and_not_out_of_memory(void **state)
+{
+    (void)state;
+    enum { MOST = 200000 };
+    struct columba_row_column *columns = calloc(MOST, sizeof(*columns));
+    uint32_t *values = calloc(MOST, sizeof(*values));
+    for (uint32_t i = 0; i < MOST; i++) {
+        values[i] = i;
+        columns[i] = (struct columba_row_column){.name = "t",
+                                                 .value = &values[i],
+                                                 .value_bytes = sizeof(values[i]),
+                                                 .rule = COLUMBA_RULE_SET};
+    }
+    begin(FAKE_WELL, NULL);
+    struct columba_row_write write = a_write();
+    write.columns = columns;
+    for (write.column_count = MOST; write.column_count > 8000; write.column_count /= 2) {
+        assert_int_equal(put(&write), COLUMBA_ERROR_TOO_LARGE);
+    }
+    assert_int_equal(put(&write), COLUMBA_ERROR_OK);
+    end();
+    free(columns);
+    free(values);
+}
+
 static void a_row_is_the_columns_it_has(void **state)
 {
     (void)state;
@@ -724,6 +749,7 @@ int main(void)
         cmocka_unit_test(the_same_key_is_another_place_in_another_table),
         cmocka_unit_test(two_who_want_the_same_value_are_two),
         cmocka_unit_test(columns_have_limits),
+        cmocka_unit_test(a_put_of_any_number_of_elements_is_too_large_and_not_out_of_memory),
         cmocka_unit_test(a_row_is_the_columns_it_has),
         cmocka_unit_test(a_scan_stays_in_its_range),
         cmocka_unit_test(a_write_has_one_stamp),

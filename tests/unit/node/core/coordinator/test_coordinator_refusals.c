@@ -198,8 +198,7 @@ static void rows_with_the_longest_keys_and_many_small_columns_are_written_and_cl
     }
     assert_int_equal(told(N1, ROWS(.limit = 0))->wide_page.row_count, 4);
     done(N1, CLEAR(.stamp = hlc_of_unix_ms(stage_unix_ms(world.stage) + 1)));
-    assert_int_equal(told(N1, ROWS(.limit = 0))->wide_page.row_count,
-                     2); /* by FIRST and GREATEST they stay */
+    assert_int_equal(told(N1, ROWS(.limit = 0))->wide_page.row_count, 0);
 }
 
 static unsigned ballots_granted;

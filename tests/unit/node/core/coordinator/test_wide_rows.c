@@ -53,7 +53,7 @@ static void answered(void *context, uint64_t call, const struct message *message
         race->problem = wide_history_page(&race->history, &asked->question, &message->wide_page);
     } else if (asked->question.write != 0 && message->status.error == COLUMBA_OK) {
         race->acknowledged++;
-        wide_history_acknowledged(&race->history, &asked->question);
+        wide_history_acknowledged(&race->history, &asked->question, 0);
     } else if (asked->question.write != 0 && asked->times == 1 &&
                !message->status.outcome_unknown) {
         wide_history_refused(&race->history, &asked->question);

@@ -135,6 +135,116 @@ static void a_write_that_no_timestamp_could_save_is_told_so(void **state)
     assert_asked(write_make(PUT, "new", hlc_of_unix_ms(solo.unix_ms)), ERR_CLOCK_AHEAD);
 }
 
+/* ---- deletions ---- */
+
+static struct slice ruled_of(enum wide_kind kind, const char *value)
+{
+    const struct wide_column column = {.kind = kind, .name = TEXT("n"), .value = TEXT(value)};
+    struct writer writer = writer_with(wide_column_size(&column));
+    wide_column_write(&writer, &column);
+    return writer_done(&writer);
+}
+
+static struct message *ruled_put(enum wide_kind kind, const char *value, uint64_t stamp)
+{
+    struct message *put = write_make(PUT, "", stamp);
+    put->wide_write.columns = ruled_of(kind, value);
+    return put;
+}
+
+static uint64_t stamp_next(void)
+{
+    solo_wait(10);
+    return hlc_of_unix_ms(solo.unix_ms);
+}
+
+static struct message *deletion_if_present(void)
+{
+    return message_kept(
+        MESSAGE(WIDE_CHANGE, .wide_change = {ROWS, TEXT("key"), .removal = WIDE_REMOVES_ROW,
+                                             .presence = WIDE_IS_PRESENT}));
+}
+
+static const enum shape deletions[] = {DELETE, BATCH_DELETE, RANGE};
+
+static void a_deletion_removes_first_and_greatest_columns_and_they_start_again(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i <= COUNT_OF(deletions); i++) {
+        for (enum wide_kind kind = WIDE_FIRST; kind <= WIDE_GREATEST; kind++) {
+            const struct message *put = ruled_put(kind, "9", stamp_next());
+            assert_asked(put, COLUMBA_OK);
+            const uint64_t stamp = stamp_next();
+            const struct message *deletion = i < COUNT_OF(deletions)
+                                                 ? write_make(deletions[i], "", stamp)
+                                                 : deletion_if_present();
+            assert_asked(deletion, COLUMBA_OK);
+            assert_text(row_shown(), "");
+            assert_asked(put, ERR_TOO_LATE);
+            assert_text(row_shown(), "");
+            assert_asked(ruled_put(kind, "1", stamp_next()), COLUMBA_OK);
+            if (i < COUNT_OF(deletions)) {
+                (void)ask(deletion);
+            }
+            assert_text(row_shown(), "n1");
+            assert_asked(write_make(DELETE, "", stamp_next()), COLUMBA_OK);
+        }
+    }
+}
+
+static void a_deletion_stops_a_first_or_greatest_column_that_is_on_its_way(void **state)
+{
+    (void)state;
+    const struct message *put = ruled_put(WIDE_GREATEST, "9", stamp_next());
+    const uint64_t deleted = stamp_next();
+    assert_asked(write_make(DELETE, "", deleted), COLUMBA_OK);
+    assert_int_equal(ask(put)->status.newer_stamp, deleted);
+    assert_text(row_shown(), "");
+}
+
+static void a_delayed_deletion_keeps_the_columns_of_a_later_put(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < COUNT_OF(deletions); i++) {
+        const struct message *deletion = write_make(deletions[i], "", stamp_next());
+        const uint64_t put = stamp_next();
+        assert_asked(ruled_put(WIDE_FIRST, "1", put), COLUMBA_OK);
+        const struct message *answer = ask(deletion);
+        assert_int_equal(error_of(answer), ERR_TOO_LATE);
+        assert_int_equal(answer->status.newer_stamp, put);
+        assert_text(row_shown(), "n1");
+        assert_asked(write_make(deletions[i], "", stamp_next()), COLUMBA_OK);
+        assert_text(row_shown(), "");
+    }
+}
+
+static void a_batch_deletes_one_row_and_puts_into_another_that_was_deleted(void **state)
+{
+    (void)state;
+    assert_asked(write_make(DELETE, "", stamp_next()), COLUMBA_OK);
+    struct message *batch = write_make(BATCH_PUT, "", stamp_next());
+    batch->wide_write.rows = batch_of(WIDE_REMOVES_NOTHING, ruled_of(WIDE_FIRST, "1"));
+    assert_asked(batch, COLUMBA_OK);
+    assert_text(row_shown(), "n1");
+}
+
+static void a_put_to_a_permanently_deleted_row_fails_and_a_deletion_succeeds(void **state)
+{
+    (void)state;
+    struct message *end = write_make(DELETE, "", stamp_next());
+    end->wide_write.removal = WIDE_REMOVES_FOR_GOOD;
+    assert_asked(end, COLUMBA_OK);
+    for (enum shape shape = PUT; shape < SHAPES; shape++) {
+        const bool is_put =
+            shape == PUT || shape == REPLACE || shape == PUT_OTHER || shape == BATCH_PUT;
+        const struct message *answer = ask(write_make(shape, "new", stamp_next()));
+        assert_int_equal(error_of(answer), is_put ? ERR_NOT_FOUND : COLUMBA_OK);
+        assert_false(is_put && answer->status.outcome_unknown);
+    }
+    assert_asked(ruled_put(WIDE_GREATEST, "1", stamp_next()), ERR_NOT_FOUND);
+    assert_asked(end, COLUMBA_OK);
+}
+
 /* ---- conditional writes ---- */
 
 static struct message *change_make(uint64_t operation, uint32_t presence, const char *value)
@@ -210,6 +320,50 @@ static void a_repeat_that_the_register_may_have_forgotten_is_not_called_failed(v
     assert_true(is_applied(lost));
 }
 
+static void a_late_call_does_not_act_on_a_deleted_row_that_was_put_again_since(void **state)
+{
+    (void)state;
+    assert_asked(write_make(DELETE, "", stamp_next()), COLUMBA_OK);
+    const struct message *late = change_make(1, WIDE_IS_PRESENT, "late");
+    assert_asked(write_make(PUT_OTHER, "new", stamp_next()), COLUMBA_OK);
+    assert_asked(late, ERR_TOO_LATE);
+}
+
+static struct slice names_returned(const struct message *change)
+{
+    const struct message *page = ask(change);
+    struct writer writer = writer_with(KIB);
+    struct reader reader =
+        reader_of(page->wide_page.row_count > 0 ? page->wide_page.rows->columns : NOTHING);
+    struct wide_column column;
+    while (wide_column_next(&reader, &column)) {
+        writer_bytes(&writer, column.name);
+    }
+    return writer_done(&writer);
+}
+
+static void a_conditional_write_returns_only_the_columns_that_it_names(void **state)
+{
+    (void)state;
+    static const char *const names[] = {"a", "b", "c", "d", "plan", "z"};
+    for (size_t i = 0; i < COUNT_OF(names); i++) {
+        struct message *put = write_make(PUT, "", stamp_next());
+        put->wide_write.columns = column_of(names[i], TEXT("1"), 0);
+        assert_asked(put, COLUMBA_OK);
+    }
+    assert_asked(ruled_put(WIDE_ELEMENT, "x", stamp_next()), COLUMBA_OK);
+    assert_asked(ruled_put(WIDE_ELEMENT, "y", stamp_next()), COLUMBA_OK);
+    struct message *applied = change_make(1, WIDE_IS_EITHER, "next");
+    applied->wide_change.has = column_of("b", TEXT("1"), 0);
+    applied->wide_change.shows_named = true;
+    assert_text(names_returned(applied), "bplan");
+    struct message *failed = change_make(2, WIDE_IS_EITHER, "never");
+    failed->wide_change.has = column_of("d", TEXT("1"), 0);
+    failed->wide_change.lacks = ruled_of(WIDE_ELEMENT, "y");
+    failed->wide_change.shows_named = true;
+    assert_text(names_returned(failed), "dplannn");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -217,6 +371,13 @@ int main(void)
         TEST(a_retry_does_not_lose_to_itself),
         TEST(a_write_that_does_not_ask_merges_in_silence),
         TEST(a_write_that_no_timestamp_could_save_is_told_so),
+        TEST(a_deletion_removes_first_and_greatest_columns_and_they_start_again),
+        TEST(a_deletion_stops_a_first_or_greatest_column_that_is_on_its_way),
+        TEST(a_delayed_deletion_keeps_the_columns_of_a_later_put),
+        TEST(a_batch_deletes_one_row_and_puts_into_another_that_was_deleted),
+        TEST(a_put_to_a_permanently_deleted_row_fails_and_a_deletion_succeeds),
+        TEST(a_conditional_write_returns_only_the_columns_that_it_names),
+        TEST(a_late_call_does_not_act_on_a_deleted_row_that_was_put_again_since),
         TEST(a_failed_condition_stops_an_earlier_call),
         TEST(a_serial_read_stops_an_earlier_call),
         TEST(a_repeated_call_learns_that_it_was_applied_and_changes_nothing),

@@ -63,6 +63,9 @@ static uint64_t stored_hash(void)
                 cell.value.data[0] == 0) {
                 continue; /* it puts the row on no list (direct_blocks.h) */
             }
+            if (row.table == TABLE_WIDE && cell.column == COLUMN_WIDE_TRUNCATED) {
+                cell.value = NOTHING; /* a stamp */
+            }
             const struct slice parts[] = {row.clustering, cell.subkey, cell.value};
             for (size_t i = 0; i < COUNT_OF(parts); i++) {
                 hash = XXH3_64bits_withSeed(parts[i].data, parts[i].size, hash + cell.column);

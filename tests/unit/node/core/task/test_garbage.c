@@ -455,11 +455,12 @@ static void rows_go_when_all_of_them_went_long_ago(void **state)
     const struct wide_column expires = {.kind = WIDE_LAST, .expires_ms = 1000, .name = name};
     const uint64_t early = race_unix_ms(world) << 16;
     row_write("removed", &stays, 0);
+    row_write("removed", &greatest, 0);
     row_write("removed", NULL, 0);
     row_write("expired", &expires, 0);
     row_write("stays", &stays, 0);
-    row_write("greatest", &greatest, 0);
     row_write("greatest", NULL, 0);
+    row_write("greatest", &greatest, 0);
     hours_pass(3);
     assert_int_equal(rows_count(AWAY, wide_count), 4);
     days_pass(61);
