@@ -40,5 +40,7 @@
 #define COLUMN_SETTERS_SINCE 24u
 /* Erasing a user gives their direct conversations literal names (base/id.h). */
 #define LITERAL_NAMES_SINCE 24u
+/* No release that stores rows without noting them (machine/rows/row_watch.h) can open the store. */
+#define ROW_WATCH_SINCE 24u
 
 #endif

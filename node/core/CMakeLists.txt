@@ -1,6 +1,6 @@
 # A request is a file of its own, and a line in proto/request.h.
 columba_library(columba_core
-    FOLDERS . machine replica replica/log replica/page replica/session
+    FOLDERS . machine machine/rows replica replica/log replica/page replica/session
         coordinator coordinator/channel coordinator/members coordinator/messages coordinator/read
         coordinator/crowd coordinator/records coordinator/rows coordinator/sync
         task task/cleanup task/delivery task/repair task/streaming
@@ -100,13 +100,13 @@ columba_unit_test(solo LIBS columba_core
     SOURCES ${solo_sources} ${CMAKE_SOURCE_DIR}/tests/sim/model/found.c)
 set(solo_support solo.c ring_cluster.c)
 columba_unit_sources(solo_support ${solo_support})
-foreach(test long_inbox request_growth row_order tables)
+foreach(test blind_puts long_inbox request_growth row_order tables)
     columba_unit_test(${test} LIBS columba_core
         SOURCES ${solo_support} ${CMAKE_SOURCE_DIR}/tests/sim/model/found.c)
 endforeach()
 if(COLUMBA_TESTS)
     foreach(name arena_allocate arena_allocate_array arena_allocate_zero arena_copy)
-        foreach(test solo long_inbox request_growth row_order tables)
+        foreach(test solo blind_puts long_inbox request_growth row_order tables)
             target_link_options(test_${test} PRIVATE -Wl,--wrap=${name})
         endforeach()
     endforeach()

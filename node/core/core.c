@@ -218,6 +218,7 @@ static void time_run(struct core *core)
     change_trim_tick(core);
     erase_tick(core);
     thread_backfill_tick(core);
+    watch_load_tick(core);
     recounts_tick(core);
     fingerprints_tick(core);
 }
@@ -359,6 +360,7 @@ uint64_t core_next_deadline_ms(const struct core *core)
     due_ms = earlier(due_ms, trim_next_due_ms(core));
     due_ms = earlier(due_ms, garbage_next_due_ms(core));
     due_ms = earlier(due_ms, thread_backfill_due_ms(core));
+    due_ms = earlier(due_ms, watch_load_due_ms(core));
     due_ms = earlier(due_ms, fingerprints_due_ms(core));
     due_ms = earlier(due_ms, erase_next_due_ms(core));
     due_ms = earlier(due_ms, hint_replay_next_due_ms(core));

@@ -176,6 +176,8 @@ void core_config_defaults(struct core_config *out_config);
     X(rows_streamed, "rows received by streaming")                                                 \
     X(bytes_streamed, "bytes received by streaming")                                               \
     X(garbage, "obsolete rows permanently removed")                                                \
+    X(row_writes_read, "rows that this replica read before it wrote them")                         \
+    X(row_writes_blind, "rows that this replica wrote without a read")                             \
     X(row_purges, "full rows from which deleted columns were purged")                              \
     X(speculative_reads, "reads retried speculatively on one more replica")                        \
     X(fanouts, "messages fanned out to their members")                                             \

@@ -29,6 +29,7 @@ static bool core_parts_init(struct core *core, const struct topology *topology)
                           config->ids_bound_ms);
     failed |= batch_init(&core->batch, memory);
     failed |= last_writes_init(&core->last_writes, memory, config->versions_cached);
+    failed |= row_watch_init(&core->row_watch, memory, config->ids_bound_ms);
     failed |= outbox_init(&core->outbox, memory, config->outbox_entries_max, config->start_count);
     failed |= user_log_init(&core->user_log, memory, config->start_count, config->log_events_max);
     failed |= members_cache_init(&core->members, memory, config->conversations_cached_max);
@@ -92,6 +93,7 @@ void core_destroy(struct core *core)
     op_table_clear(&core->ops);
     batch_clear(&core->batch);
     last_writes_clear(&core->last_writes, memory);
+    row_watch_clear(&core->row_watch, memory);
     recent_clear(&core->recent, memory);
     outbox_clear(&core->outbox, memory);
     user_log_clear(&core->user_log, memory);

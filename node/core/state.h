@@ -26,6 +26,7 @@
 #include "node/core/machine/mail.h"
 #include "node/core/machine/op.h"
 #include "node/core/machine/quota.h"
+#include "node/core/machine/rows/row_watch.h"
 #include "node/core/machine/tasks.h"
 #include "node/core/replica/collect.h"
 #include "node/core/replica/fingerprints.h"
@@ -52,6 +53,7 @@
 #include "node/core/task/cleanup/trim.h"
 #include "node/core/task/recounts.h"
 #include "node/core/task/thread_backfill.h"
+#include "node/core/task/watch_load.h"
 
 /* Says how wrong this node's clock is; more is cut. */
 #define CLOCK_TEXT_BYTES 192u
@@ -90,6 +92,7 @@ struct core {
     struct op_table ops;
     struct batch batch;
     struct last_writes last_writes;
+    struct row_watch row_watch;
     struct cluster cluster;
     struct latches latches;
     struct quota quota;
@@ -132,6 +135,7 @@ struct core {
     struct garbage garbage;
     struct erase erase;
     struct thread_backfill thread_backfill;
+    struct watch_load watch_load;
     struct recounts recounts;
     uint64_t digest_keys; /* made so far */
     uint64_t settle_ms;   /* Unix time of core_settle */

@@ -6,8 +6,8 @@
  *   row      A row of a WRITE has joined the open batch. The step can still take it back.
  *   effect   The shell takes a merge or a drop. Only a failed commit can undo it.
  *
- * The change stream and last_writes are part of the batch itself (machine/batch.c), so they cover
- * every row, whoever writes it.
+ * The change stream, last_writes and the row watch are part of the batch itself (machine/batch.c),
+ * so they cover every row, whoever writes it.
  */
 #ifndef COLUMBA_NODE_CORE_WRITE_OBSERVERS_H
 #define COLUMBA_NODE_CORE_WRITE_OBSERVERS_H

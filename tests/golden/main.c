@@ -71,7 +71,7 @@ static bool is_beyond_scenes(const char *counter)
         "signals",         "hints_unreadable",    "log_rows_trimmed",    "pushes_dropped",
         "effects_dropped", "clocks_refused",      "rows_streamed",       "bytes_streamed",
         "reserve_writes",  "rows_cleaned",        "row_purges",          "background_yield_percent",
-        "calls_overtaken"};
+        "calls_overtaken", "row_writes_blind"};
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
         if (strcmp(names[i], counter) == 0) {
             return true;

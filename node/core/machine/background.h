@@ -34,7 +34,7 @@ enum background_task {
     BACKGROUND_BACKUP, /* and verification */
     BACKGROUND_ERASURE,
     BACKGROUND_FINGERPRINTS,
-    BACKGROUND_BACKFILL, /* of inboxes after a start, and of the thread index */
+    BACKGROUND_BACKFILL, /* of inboxes after a start, the thread index and the row watch */
     BACKGROUND_TABLE_WALK,
     BACKGROUND_TASKS
 };

@@ -36,6 +36,10 @@ static bool batch_add(struct core *core, enum effect_type type, struct slice key
         !change_capture_add(core, key, value, is_import)) {
         return false;
     }
+    if (type == EFFECT_MERGE && row_key_table(key) == TABLE_WIDE &&
+        !row_watch_note(core, key, value)) {
+        return false;
+    }
     bool written = effects_write(&core->effects, type, key, value);
     core->batch.has_writes = core->batch.has_writes || written;
     if (written && (type == EFFECT_MERGE || type == EFFECT_DROP)) {

@@ -112,6 +112,28 @@ static enum columba_error wide_row_judge(const struct core *core, struct growth 
     return COLUMBA_OK;
 }
 
+static struct row_key key_of(const struct growth *growth)
+{
+    struct row_key key = {.token = growth->token,
+                          .partition = growth->write.partition,
+                          .table = growth->row.table,
+                          .clustering_size = (uint8_t)growth->row.clustering.size};
+    COLUMBA_ASSERT(growth->row.clustering.size <= sizeof(key.clustering));
+    memcpy(key.clustering, growth->row.clustering.data, growth->row.clustering.size);
+    return key;
+}
+
+/* False: no memory. */
+static bool size_note(struct core *core, const struct growth *growth, struct slice stored)
+{
+    if (growth->row.table != TABLE_WIDE || core->mode != NODE_SERVING) {
+        return true;
+    }
+    const struct row_key key = key_of(growth);
+    const struct key_bytes bytes = row_key_encode(&key);
+    return row_watch_note_size(core, key_slice(&bytes), stored.size + growth->row.row.size);
+}
+
 static enum columba_error row_judge(struct core *core, struct growth *growth, struct slice packed)
 {
     struct packed_reader reader;
@@ -119,6 +141,9 @@ static enum columba_error row_judge(struct core *core, struct growth *growth, st
     packed_reader_init(&reader, packed);
     if (!packed_reader_next(&reader, &stored)) {
         stored.row = slice_of(nullptr, 0);
+    }
+    if (!size_note(core, growth, stored.row)) {
+        return ERR_NO_MEMORY;
     }
     const enum columba_error error =
         growth->row.table == TABLE_WIDE ? wide_row_judge(core, growth, stored.row) : COLUMBA_OK;
@@ -144,15 +169,18 @@ static void row_received(struct core *core, struct op *op, const struct event *e
     }
 }
 
-static struct row_key key_of(const struct growth *growth)
+static bool read_is_spared(struct core *core, const struct growth *growth,
+                           const struct row_key *key)
 {
-    struct row_key key = {.token = growth->token,
-                          .partition = growth->write.partition,
-                          .table = growth->row.table,
-                          .clustering_size = (uint8_t)growth->row.clustering.size};
-    COLUMBA_ASSERT(growth->row.clustering.size <= sizeof(key.clustering));
-    memcpy(key.clustering, growth->row.clustering.data, growth->row.clustering.size);
-    return key;
+    if (key->table != TABLE_WIDE) {
+        return false;
+    }
+    const struct key_bytes bytes = row_key_encode(key);
+    const bool is_spared = row_watch_spares_read(core, key_slice(&bytes), growth->row.row,
+                                                 row_growth_max(TABLE_WIDE, growth->replicas));
+    core->counters.row_writes_blind += is_spared;
+    core->counters.row_writes_read += !is_spared;
+    return is_spared;
 }
 
 static void row_locked(struct core *core, struct op *op)
@@ -161,7 +189,9 @@ static void row_locked(struct core *core, struct op *op)
     const struct row_key key = key_of(growth);
     growth->held++;
     op->read_done = row_received;
-    if (!effects_read_row(&core->effects, op_reference(op), &key)) {
+    if (read_is_spared(core, growth, &key)) {
+        growth_continue(core, op); /* at most WIDE_BATCH_ROWS_MAX deep */
+    } else if (!effects_read_row(&core->effects, op_reference(op), &key)) {
         growth_reject(core, op, ERR_NO_MEMORY);
     }
 }

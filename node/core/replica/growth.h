@@ -8,6 +8,9 @@
  * So they come one commit after the other in one conversation, or in one wide row. Rows are locked
  * in the order of their keys, so two batches never wait for each other. What a repair brings was
  * checked by the replica that accepted it first.
+ *
+ * Most wide rows need no read (machine/rows/row_watch.h). They are locked all the same, so that no
+ * write passes a read or a fence that is in flight.
  */
 #ifndef COLUMBA_NODE_CORE_REPLICA_GROWTH_H
 #define COLUMBA_NODE_CORE_REPLICA_GROWTH_H

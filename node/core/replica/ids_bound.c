@@ -13,6 +13,7 @@ void ids_bound_close(struct core *core)
         lease_ms = RECENT_LEASE_ALONE_MS;
         recent_note_time(recent, hlc_unix_ms(core->hlc.last)); /* clock_known_ms */
     }
+    recent_note_time(recent, core->row_watch.bound_ms);
     if (recent_batch_close(recent, core->batch.open, lease_ms)) {
         struct key_bytes key = id_bound_key();
         bool put = batch_write(core, EFFECT_PUT, key_slice(&key),

@@ -2,7 +2,8 @@
  * A row of the store that bounds the ids of its messages: none has a time after this one. It is
  * written in the batch of the message that would pass it, some seconds ahead, so that not every
  * batch has to. Where a node is alone it bounds the stamps as well: nobody else could tell it that
- * its clock was set back. LOCAL_META "ids": [format u8 = 1][Unix ms u64].
+ * its clock was set back. With a margin, it also bounds the timestamps of application rows
+ * (node/core/machine/rows/row_watch.h). LOCAL_META "ids": [format u8 = 1][Unix ms u64].
  */
 #ifndef COLUMBA_NODE_STORE_ID_BOUND_H
 #define COLUMBA_NODE_STORE_ID_BOUND_H

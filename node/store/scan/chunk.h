@@ -19,6 +19,8 @@
 #define CHUNK_BYTES_MAX (256u * KIB)
 /* The LOCAL_META row that says which chunks a store has received. */
 #define STREAMING_CHECKPOINT_NAME "streaming"
+/* The one that says how far node/core/task/watch_load.h has scanned the store. */
+#define WATCH_SCAN_NAME "watch scan"
 
 struct chunk {
     struct slice rows; /* ([key sized][row sized])*, each with its row */

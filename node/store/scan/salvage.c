@@ -34,11 +34,12 @@ static void batch_write(struct salvaging *salvaging, bool is_last)
     fresh->table->batch_clear(salvaging->batch);
 }
 
-/* It would claim that the lost rows need not be streamed again. */
-static bool is_streaming_checkpoint(struct slice key)
+/* They would claim that lost rows need not be streamed again, and that no watch was lost. */
+static bool is_checkpoint(struct slice key)
 {
-    const struct key_bytes checkpoint = local_meta_key(STREAMING_CHECKPOINT_NAME);
-    return slice_equal(key, key_slice(&checkpoint));
+    const struct key_bytes streaming = local_meta_key(STREAMING_CHECKPOINT_NAME);
+    const struct key_bytes watch = local_meta_key(WATCH_SCAN_NAME);
+    return slice_equal(key, key_slice(&streaming)) || slice_equal(key, key_slice(&watch));
 }
 
 static bool row_take(void *context, struct slice key, struct slice value)
@@ -47,7 +48,7 @@ static bool row_take(void *context, struct slice key, struct slice value)
     struct engine *fresh = salvaging->salvage->fresh;
     if (salvaging->space == SPACE_ROWS) {
         fresh->table->batch_merge(salvaging->batch, key, value);
-    } else if (!is_streaming_checkpoint(key)) {
+    } else if (!is_checkpoint(key)) {
         fresh->table->batch_put(salvaging->batch, key, value);
     }
     salvaging->salvaged.rows++;

@@ -16,6 +16,13 @@ struct wide_question wide_question_write(struct wide_history *history, uint8_t r
     return (struct wide_question){.write = number, .row = row};
 }
 
+void wide_question_make_permanent(struct wide_history *history, struct wide_question *question)
+{
+    COLUMBA_ASSERT(history->writes[question->write].is_removal);
+    question->permanent_stamp = history->writes[question->write].stamp;
+    history->writes[question->write].stamp = UINT64_MAX;
+}
+
 static struct slice key_of(uint8_t row, uint8_t buffer[2])
 {
     buffer[0] = 'r';
@@ -59,6 +66,13 @@ struct message wide_question_ask(const struct wide_history *history, struct wide
                                               .backwards = question->backwards,
                                               .limit = question->limit,
                                               .consistency = question->consistency}};
+    }
+    if (question->permanent_stamp != 0) {
+        return (struct message){.type = MESSAGE_WIDE_WRITE,
+                                .wide_write = {.partition = *partition,
+                                               .key = key_of(question->row, question->key),
+                                               .removal = WIDE_REMOVES_FOR_GOOD,
+                                               .stamp = question->permanent_stamp}};
     }
     bool is_removal = history->writes[question->write].is_removal;
     return (struct message){
@@ -104,6 +118,11 @@ static uint64_t latest_removal(const struct wide_history *history, uint8_t row)
         }
     }
     return latest;
+}
+
+bool wide_history_may_be_gone(const struct wide_history *history, uint8_t row)
+{
+    return latest_removal(history, row) == UINT64_MAX;
 }
 
 void wide_history_acknowledged(struct wide_history *history, const struct wide_question *question,

@@ -5,6 +5,7 @@
  *   - a row shows what some write put there, whole, and never what was refused for certain;
  *   - it never goes back behind what was acknowledged, or shown, before it was asked for;
  *   - a write that loses to such a one is told so, if it asks for that;
+ *   - such a put fails after a permanent removal, which counts as later than every write;
  *   - a scan shows every row in its range, in order, unless a removal may have taken it.
  *
  * Each put writes its number by LAST as `a` and `b`, which so are always alike, and to every other
@@ -46,7 +47,8 @@ struct wide_question {
     uint8_t row;    /* … or where it begins */
     uint8_t end;    /* the first row behind it */
     bool backwards;
-    bool reports_loss; /* of a write */
+    bool reports_loss;        /* of a write */
+    uint64_t permanent_stamp; /* not 0: it is a permanent removal, which carries this */
     uint32_t limit;
     uint32_t consistency;
     struct wide_known known; /* as it was asked */
@@ -58,6 +60,10 @@ struct wide_question {
 /* To a row, at this Unix time. */
 struct wide_question wide_question_write(struct wide_history *history, uint8_t row, bool is_removal,
                                          uint64_t unix_ms);
+/* The removal, which was not asked yet, becomes permanent. */
+void wide_question_make_permanent(struct wide_history *history, struct wide_question *question);
+/* Whether a permanent removal of the row was asked. */
+bool wide_history_may_be_gone(const struct wide_history *history, uint8_t row);
 /* The same is asked again, or for the first time. It points to the question. */
 struct message wide_question_ask(const struct wide_history *history, struct wide_question *question,
                                  const struct id *partition);

@@ -14,6 +14,8 @@
 #define AUDIT_TRIES 20u
 /* Writers' clocks are so far apart. */
 #define EARLY_MAX_MS 300u
+/* After so many writes, a removal of the last row is permanent. */
+#define PERMANENT_AFTER_WRITES 150u
 
 struct player {
     struct wide_players *players;
@@ -99,6 +101,12 @@ static bool write_take(struct player *player, const struct message *answer)
         wide_history_acknowledged(history, &player->question, answer->status.newer_stamp);
         return true;
     }
+    if (is_told && answer->status.error == ERR_NOT_FOUND &&
+        !wide_history_may_be_gone(history, player->question.row)) {
+        findings_add(&player->players->world->findings,
+                     "a put finds row %u permanently removed, which nobody asked for",
+                     player->question.row);
+    }
     player->may_be_stored = player->may_be_stored || !is_told || answer->status.outcome_unknown;
     if (!player->may_be_stored) {
         wide_history_refused(history, &player->question);
@@ -143,6 +151,9 @@ static struct wide_question question_make(struct wide_players *players)
         struct wide_question write =
             wide_question_write(&players->history, row, drawn < 2, unix_ms);
         write.reports_loss = write.write % 4 != 0;
+        if (drawn < 2 && row == WIDE_ROWS - 1 && write.write > PERMANENT_AFTER_WRITES) {
+            wide_question_make_permanent(&players->history, &write);
+        }
         return write;
     }
     return (struct wide_question){

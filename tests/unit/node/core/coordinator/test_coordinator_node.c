@@ -264,7 +264,11 @@ static void requests_leave_no_memory_behind(void **state)
 {
     (void)state;
     world_begin();
-    done(N1, putting(0, 4 * KIB));
+    for (unsigned i = 0; i < WATCH_LOAD_AFTER_READS; i++) { /* that load has an operation, once */
+        done(N1, putting(0, 4 * KIB));
+    }
+    stage_wait(world.stage, SECOND);
+    assert_true(n1()->row_watch.is_complete);
     const uint64_t blocks = mishap_blocks_out();
     for (unsigned i = 0; i < 100; i++) {
         done(N1, putting(0, 4 * KIB));
