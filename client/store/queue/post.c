@@ -446,6 +446,14 @@ static bool is_anothers(const struct message_history_row *opened,
            !slice_equal(sender_of(opened).bytes, sender_of(row).bytes);
 }
 
+/* It takes the id of a lost message, so that the nodes accept the deletion (forgotten.c). */
+static bool is_placeholder(const struct message_history_row *row)
+{
+    struct content content;
+    return content_decode(row->content, &content) == COLUMBA_OK && content.body.size == 0 &&
+           content.media_url.size == 0;
+}
+
 /* What this device has opened, against what it had opened before. False: nothing of it counts. */
 static bool opened_fits(struct columba_store *store, const struct post *post,
                         const struct message_history_row *older,
@@ -455,7 +463,7 @@ static bool opened_fits(struct columba_store *store, const struct post *post,
     const bool is_foreign = sender.size > 0 && is_anothers(older, row);
     /* A message that was deleted in flight comes back without its text (unsent.c). */
     const bool has_second_text =
-        row_contradicts(older, row) &&
+        row_contradicts(older, row) && !is_placeholder(row) &&
         !(is_own(store, row) && changes_removal(&store->database, post->number).deletes);
     if (store->secure != NULL && (is_foreign || has_second_text)) {
         secure_note_second_text(store->secure, &post->conversation, &row->message, sender);
