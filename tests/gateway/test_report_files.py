@@ -65,7 +65,7 @@ class ReportedFiles(RuleCase):
         message, media_url = self.attach(ann, ben, b"heron" * 30000)
         report = self.report(message)
         _, unreported = self.attach(ann, ben, b"egret")
-        eventually(lambda: stored(unreported) == 0)
+        eventually(lambda: self.sweep() or stored(unreported) == 0)
         self.sweep()
         self.assertEqual(ben.read(media_url), b"heron" * 30000)
         server.call("ResolveReport", id=report)

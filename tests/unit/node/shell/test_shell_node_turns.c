@@ -86,7 +86,7 @@ static void every_option_reaches_the_part_that_it_is_for(void **state)
         {core->quotas.rate[QUOTA_CREATED][QUOTA_REQUESTS], config->user_conversations_per_h},
         {core->quotas.rate[QUOTA_INVITED][QUOTA_REQUESTS], config->user_invitations_per_h},
         {core->quotas.rate[QUOTA_CLAIMED][QUOTA_REQUESTS], config->user_claims_per_h},
-        {core->quotas.rate[QUOTA_CLAIMED_FROM][QUOTA_REQUESTS], 8},
+        {core->quotas.rate[QUOTA_CLAIMED_FROM][QUOTA_REQUESTS], config->device_claims_per_day},
         {core->log_incarnation, log_incarnation_of(&node->directory.identity)},
         {core->wakes_devices, true},
         {node->core_memory.has_tables, true},
