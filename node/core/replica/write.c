@@ -316,6 +316,9 @@ static void write_take(struct core *core, const struct message_write *write, uin
     batch_wait(&core->batch, &waiter);
 }
 
+/* Each needs another change of the conversation, or of one in its stripe of last_writes. */
+#define VERSION_REREADS_MAX 8u
+
 /* The conversation's version is not in memory: its row is read, then the write is judged, or one
  * that is durable already is answered. */
 struct version_read {
@@ -323,6 +326,7 @@ struct version_read {
     struct answer_to to;
     uint64_t durable;           /* the newest batch that was, when it was asked for */
     struct message_write write; /* to be judged; its rows lie in the operation's arena */
+    uint8_t rereads;
     bool is_before;
     bool was_stored; /* of the waiter */
 };
@@ -364,6 +368,60 @@ static void write_judge(struct core *core, struct op *op, uint64_t version)
     op_end(core, op);
 }
 
+static bool version_query(struct core *core, struct op *op, const struct id *conversation)
+{
+    struct partition partition = partition_conversation(&core->cluster, conversation);
+    struct row_key key = {
+        .token = partition.token, .partition = *conversation, .table = TABLE_CONVERSATION};
+    return effects_read_row(&core->effects, op_reference(op), &key);
+}
+
+/* A send may miss a change of members that is not durable yet, because that change is not
+ * acknowledged. Another change may not: of two that were decided on one version, one must fail. */
+static bool version_is_in_doubt(const struct core *core, const struct version_read *read)
+{
+    struct packed_reader reader;
+    struct packed_row row;
+    if (last_writes_get(&core->last_writes, &read->conversation, TABLE_CONVERSATION,
+                        TABLE_CONVERSATION) <= read->durable) {
+        return false;
+    }
+    packed_reader_init(&reader, read->write.packed);
+    while (packed_reader_next(&reader, &row)) {
+        if (row.table == TABLE_CONVERSATION && row_membership_version(row.row) != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void version_reread(struct core *core, struct op *op)
+{
+    struct version_read *read = op->request;
+    COLUMBA_ASSERT(read->is_before && read->rereads <= VERSION_REREADS_MAX);
+    read->durable = core->batch.durable;
+    if (op->status.error != COLUMBA_OK || !version_query(core, op, &read->conversation)) {
+        write_judge(core, op, MEMBERSHIP_VERSION_UNREAD);
+    }
+}
+
+static void version_settle(struct core *core, struct op *op, uint64_t stored)
+{
+    struct version_read *read = op->request;
+    const uint64_t cached = version_cache_get(&core->versions, &read->conversation);
+    if (cached != 0) {
+        write_judge(core, op, cached);
+    } else if (!version_is_in_doubt(core, read)) {
+        write_judge(core, op, stored);
+    } else if (read->rereads < VERSION_REREADS_MAX && core->mode == NODE_SERVING &&
+               batch_has_room(&core->batch)) {
+        read->rereads++;
+        batch_wait_op(&core->batch, op, version_reread);
+    } else {
+        write_judge(core, op, MEMBERSHIP_VERSION_UNREAD);
+    }
+}
+
 static void version_read_done(struct core *core, struct op *op, const struct event *event)
 {
     const struct version_read *read = op->request;
@@ -379,21 +437,13 @@ static void version_read_done(struct core *core, struct op *op, const struct eve
                           read->durable);
     }
     if (read->is_before) {
-        write_judge(core, op, version);
+        version_settle(core, op, version);
         return;
     }
     struct answer_to to = read->to;
     const bool was_stored = read->was_stored;
     op_end(core, op);
     version_answer(core, &to, version, was_stored);
-}
-
-static bool version_query(struct core *core, struct op *op, const struct id *conversation)
-{
-    struct partition partition = partition_conversation(&core->cluster, conversation);
-    struct row_key key = {
-        .token = partition.token, .partition = *conversation, .table = TABLE_CONVERSATION};
-    return effects_read_row(&core->effects, op_reference(op), &key);
 }
 
 /* False: no room. */

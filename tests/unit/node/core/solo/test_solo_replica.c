@@ -1,6 +1,7 @@
 /* What a replica answers its peers: to writes, reads, ballots, comparisons and collections. */
 #include "solo.h"
 
+#include "node/core/coordinator/members/version_row.h"
 #include "node/core/state.h"
 #include "node/store/row/message_end.h"
 #include "node/store/scan/summary.h"
@@ -137,6 +138,27 @@ static void what_earlier_members_admitted_is_refused_after_a_start_too(void **st
     struct message *write = message_write_of(CLUB, id_at(solo.unix_ms, "ann"), "hello");
     write->write.membership_version = 1;
     assert_peer_asked(write, ERR_STALE_MEMBERS);
+}
+
+/* After a start, both must read the stored version, and neither read shows the other's. */
+static void of_two_membership_changes_on_one_version_only_one_is_accepted(void **state)
+{
+    (void)state;
+    uint64_t asked[2];
+    uint8_t rows[2][VERSION_ROW_BYTES];
+    conversation_make("club", "ann", NULL);
+    solo_start();
+    const uint64_t known = hlc_of_unix_ms(solo.unix_ms + 1000);
+    for (unsigned i = 0; i < 2; i++) {
+        struct writer packed = writer_of(rows[i], sizeof(rows[i]));
+        version_row_write(&packed, known + 1 + i);
+        struct message *write = write_of(PARTITION_CONVERSATION, CLUB, writer_done(&packed));
+        write->write.membership_version = known;
+        asked[i] = solo_post(PEER, write);
+    }
+    solo_play();
+    assert_int_equal(error_of(solo_answer(asked[0])), COLUMBA_OK);
+    assert_int_equal(error_of(solo_answer(asked[1])), ERR_STALE_MEMBERS);
 }
 
 static void a_disk_that_fills_up_during_a_look_takes_nothing(void **state)
@@ -459,6 +481,7 @@ int test_solo_replica(void)
         TEST(marks_of_the_far_future_are_refused),
         TEST(a_kind_that_no_log_could_hold_is_refused),
         TEST(what_earlier_members_admitted_is_refused_after_a_start_too),
+        TEST(of_two_membership_changes_on_one_version_only_one_is_accepted),
         TEST(a_disk_that_fills_up_during_a_look_takes_nothing),
         TEST(as_many_messages_are_looked_up_as_can_be_remembered),
         TEST(another_body_that_comes_during_the_commit_is_answered_after_it),
