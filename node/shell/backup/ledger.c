@@ -1,8 +1,10 @@
 #include "node/shell/backup/ledger.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/bytes.h"
@@ -168,10 +170,32 @@ bool ledger_file_create(struct s3 *s3, const char *folder, const char *name, con
            rename(written, path) == 0;
 }
 
+/* A tool that synchronises an older copy back replaces only the files that differ. It must replace
+ * these too, or that copy would pass for the original. Such tools compare whole seconds. */
+static void ids_touch(const char *backups)
+{
+    char folder[PATH_MAX];
+    path_print(folder, IDS_FOLDER, backups);
+    json_t *names = path_is_s3(folder) ? nullptr : destination_list(nullptr, folder);
+    for (size_t i = 0; i < json_array_size(names); i++) {
+        char path[PATH_MAX];
+        struct stat status;
+        path_print(path, "%s/%s", folder, json_string_value(json_array_get(names, i)));
+        if (stat(path, &status) == 0) {
+            const struct timespec times[] = {{.tv_nsec = UTIME_OMIT},
+                                             {.tv_sec = status.st_mtime + 1}};
+            /* Only the file's owner may, and the entry must not fail for that. */
+            (void)utimensat(AT_FDCWD, path, times, 0);
+        }
+    }
+    json_decref(names);
+}
+
 bool ledger_folder_sync(const char *backups, const char *folder)
 {
     char ledger[PATH_MAX];
     path_print(ledger, "%s/" LEDGER_NAME, backups);
+    ids_touch(backups);
     return destination_sync(folder) && destination_sync(ledger) && destination_sync(backups);
 }
 
