@@ -107,7 +107,9 @@ static const char *advice(const struct tool *tool, const struct columba_error_in
 {
     switch (error->code) {
     case COLUMBA_ERROR_UNKNOWN_CONVERSATION:
-        return "; create it with: columba conversation create NAME --member USER...";
+        return strstr(error->text, "erased") != NULL
+                   ? ""
+                   : "; create it with: columba conversation create NAME --member USER...";
     case COLUMBA_ERROR_NO_NODE:
         if (tool_uses_gateway(tool)) {
             return "";

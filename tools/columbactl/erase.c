@@ -156,7 +156,7 @@ static enum tool_exit erase_everywhere(struct tool *tool, struct columba_erase_o
     if (code == COLUMBA_ERROR_OK && !outcome.has_traces && !allows_unknown) {
         tool_say(tool,
                  "no node has or had data of this %s: check the name and --keyspace, or "
-                 "pass --allow-unknown",
+                 "pass --allow-unknown. The name counts as erased all the same",
                  order.user != NULL ? "user" : "conversation");
         json_decref(counts);
         return TOOL_FAILED;

@@ -207,7 +207,7 @@ static struct slice mutation_of(struct core *core, struct step *step, const stru
     }
     struct slice mutation = erasure_mutation(&sweep->set, key, row, core->hlc.last, step->scratch);
     if (mutation.size > 0 || erasure_has_trace(&sweep->set, key, row)) {
-        sweep->has_traces |= !erasure_mark_is_of_name(key);
+        sweep->has_traces |= !erasure_mark_is_of_name(key, row);
         sweep->has_messages |= key->table == TABLE_MESSAGE;
         if (sweep->held != NULL) {
             token_ranges_add(sweep->held, key->token);

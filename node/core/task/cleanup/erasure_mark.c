@@ -6,6 +6,7 @@
 #include "node/core/coordinator/read/read.h"
 #include "node/core/coordinator/write.h"
 #include "node/core/machine/answer.h"
+#include "node/core/machine/clock.h"
 #include "node/core/machine/record_type.h"
 #include "node/core/machine/suspension.h"
 #include "node/core/state.h"
@@ -45,8 +46,12 @@ static struct row_key name_key_of(const struct id *user, enum table table, const
     return key;
 }
 
-bool erasure_mark_is_of_name(const struct row_key *key)
+bool erasure_mark_is_of_name(const struct row_key *key, struct slice row)
 {
+    struct cell kind;
+    if (key->table == TABLE_CONVERSATION) {
+        return !row_find(row, COLUMN_CONVERSATION_KIND, &kind);
+    }
     if (key->table == TABLE_POSITION) {
         return memcmp(key->clustering, erased_user_device.bytes, ID_BYTES) == 0;
     }
@@ -87,14 +92,56 @@ struct marking {
     struct small_row marks[ERASURE_MARKS_MAX];
     size_t count;
     size_t written;
+    struct erasure erasure;
+    bool checks_name;
     void *request; /* the caller's op->request */
     op_next *next;
 };
+
+static void marks_continue(struct core *core, struct op *op);
+
+/* A conversation that exists is barred when the erasure reaches its row. */
+static void name_received(struct core *core, struct op *op)
+{
+    struct marking *marking = op->request;
+    if (op->status.error == COLUMBA_OK && op->read->row_count == 0) {
+        const struct id *subject = &marking->erasure.subject;
+        const struct row_key key = {.token = token_of_partition(PARTITION_CONVERSATION, subject),
+                                    .partition = *subject,
+                                    .table = TABLE_CONVERSATION};
+        const struct slice none = {};
+        struct small_row *mark = &marking->marks[marking->count++];
+        COLUMBA_ASSERT(erasure_mutation_bytes(none) <= sizeof(mark->bytes));
+        mark->key = row_key_encode(&key);
+        mark->size = (uint8_t)erasure_mutation(&(struct erasures){&marking->erasure, 1}, &key, none,
+                                               clock_stamp_fastest(core), mark->bytes)
+                         .size;
+        COLUMBA_ASSERT(mark->size > 0);
+    }
+    marks_continue(core, op);
+}
+
+static enum partition_kind partition_kind_of(uint8_t table)
+{
+    if (table == TABLE_CONVERSATION) {
+        return PARTITION_CONVERSATION;
+    }
+    return table == TABLE_WIDE ? PARTITION_WIDE : PARTITION_USER;
+}
 
 /* One write for each partition. */
 static void marks_continue(struct core *core, struct op *op)
 {
     struct marking *marking = op->request;
+    if (marking->checks_name) {
+        marking->checks_name = false;
+        const struct partition own =
+            partition_conversation(&core->cluster, &marking->erasure.subject);
+        const struct message_read query = {
+            .table = TABLE_CONVERSATION, .limit_rows = 1, .limit_bytes = ROW_MAX_BYTES};
+        read_start(core, op, &own, &query, CONSISTENCY_QUORUM, name_received);
+        return;
+    }
     const bool has_more = op->status.error == COLUMBA_OK && marking->written < marking->count;
     uint8_t *buffer = has_more ? op_allocate(op, ERASURE_MARKS_MAX * MARK_BYTES) : nullptr;
     if (buffer == nullptr) {
@@ -118,8 +165,8 @@ static void marks_continue(struct core *core, struct op *op)
     }
     COLUMBA_ASSERT(!packed.failed && writer_done(&packed).size > 0);
     const struct message_write write = {.packed = writer_done(&packed), .is_repair = true};
-    const struct partition partition = partition_of(
-        &core->cluster, key.table == TABLE_WIDE ? PARTITION_WIDE : PARTITION_USER, &id);
+    const struct partition partition =
+        partition_of(&core->cluster, partition_kind_of(key.table), &id);
     write_start(core, op, &partition, &write, CONSISTENCY_QUORUM, marks_continue);
 }
 
@@ -132,7 +179,10 @@ void erasure_marks_write(struct core *core, struct op *op, const struct erasure 
         next(core, op);
         return;
     }
-    *marking = (struct marking){.request = op->request, .next = next};
+    *marking = (struct marking){.erasure = *erasure,
+                                .checks_name = erasure->scope == ERASE_CONVERSATION,
+                                .request = op->request,
+                                .next = next};
     marking->count = erasure_marks(erasure, marking->marks);
     op->request = marking;
     op->status.error = COLUMBA_OK;

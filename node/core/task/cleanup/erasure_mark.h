@@ -13,6 +13,8 @@
  *   a tombstone on the rule for strangers (members/contact.h)   additions to conversations
  *   a tombstone among the devices (machine/suspension.h)        sessions, delegated requests
  *   a column among the user's keys (proto/device_keys.h)        connections with an identity
+ *
+ * For the same reason, a conversation that never existed gets the row of an erased one.
  */
 #ifndef COLUMBA_NODE_CORE_TASK_ERASURE_MARK_H
 #define COLUMBA_NODE_CORE_TASK_ERASURE_MARK_H
@@ -26,7 +28,7 @@
 
 /* Returns how many marks the erasure leaves. Those of one partition are adjacent and ascend. */
 size_t erasure_marks(const struct erasure *erasure, struct small_row out_marks[ERASURE_MARKS_MAX]);
-bool erasure_mark_is_of_name(const struct row_key *key);
+bool erasure_mark_is_of_name(const struct row_key *key, struct slice row);
 /* At QUORUM. `next` is called with op->status. */
 void erasure_marks_write(struct core *core, struct op *op, const struct erasure *erasure,
                          op_next *next);
