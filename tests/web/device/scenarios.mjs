@@ -168,7 +168,7 @@ export const scenarios = {
     const settings = { maySend: "admins", mayAdd: "admins", history: "sinceJoining", retentionSeconds: 3600 };
     await fails(ada.updateConversation({ conversation, maySend: "owners" }), "INVALID", "admins");
     await ada.updateConversation({ conversation, ...settings });
-    equal(await ben.settings({ conversation }), { ...settings, channel: false });
+    equal(await ben.settings({ conversation }), { ...settings, channel: false, encryption: "encrypted" });
 
     await ben.setStrangers({ rule: "asks" });
     await ben.setContact({ user: ada.user, rule: "blocked" });
