@@ -2,17 +2,32 @@ public struct Status: Hashable, Decodable, Sendable {
     /// A device that has `stopped` can still be read; `error` says why it has stopped.
     public enum State: String, Decodable, Sendable {
         case offline, catchingUp, live, stopped, suspended
-        /// Nobody encrypts for this device. Link it from another one, or reset the user's devices if all are lost.
-        case needsLink
     }
 
     public let state: State
+    /// Nobody encrypts for this device, so its `state` is `offline`. Link it from another one, or reset the user's devices if all are lost.
+    public let needsLink: Bool
     /// Outgoing messages and changes that are waiting.
     public let queued: Int
     /// Outgoing messages and changes that need `retry` or `cancel`.
     public let failed: Int
     public let error: ColumbaError?
     public let archive: ArchiveStatus
+
+    private enum CodingKeys: String, CodingKey {
+        case state, queued, failed, error, archive
+    }
+
+    /// A further case of `State` would break every application's exhaustive `switch`.
+    public init(from decoder: any Decoder) throws {
+        let values = try decoder.container(keyedBy: CodingKeys.self)
+        needsLink = try values.decode(String.self, forKey: .state) == "needsLink"
+        state = needsLink ? .offline : try values.decode(State.self, forKey: .state)
+        queued = try values.decode(Int.self, forKey: .queued)
+        failed = try values.decode(Int.self, forKey: .failed)
+        error = try values.decodeIfPresent(ColumbaError.self, forKey: .error)
+        archive = try values.decode(ArchiveStatus.self, forKey: .archive)
+    }
 }
 
 public struct ArchiveStatus: Hashable, Decodable, Sendable {
