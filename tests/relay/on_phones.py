@@ -44,10 +44,14 @@ class OnPhones(BehindNodes):
         device("connect")
         return device
 
-    def group(self, name):
+    def group(self, name, owner=None):
         """Returns a phone and its sender, after a first message."""
         phone, sender = self.device(f"{name}-ann"), self.device(f"{name}-ben")
-        sender("createConversation", conversation=name, members=[f"{name}-ann"])
+        if owner:
+            users = [f"--member={name}-{user}" for user in ("ann", "ben")]
+            run("columba", "conversation", "create", name, "--by", owner, *users)
+        else:
+            sender("createConversation", conversation=name, members=[f"{name}-ann"])
         sender.say(name, "first")
         phone("receive")
         return phone, sender
@@ -128,7 +132,8 @@ class OnPhones(BehindNodes):
             self.assert_fails("NOT_FOUND", reader(phone.settings, push_of(message)))
 
     def test_texts_that_the_device_cannot_trust_or_read(self):
-        phone, sender = self.group("trust")
+        # Only an admin's device closes a group to plain text.
+        phone, sender = self.group("trust", owner="trust-owner")
         push = push_of(sender.newest("trust"))
         self.assert_fails("WRONG_KEY", reader(self.device("trust-ann", "tablet").settings, push))
         for conversation in "trust", "direct:trust-ann,trust-bot":
