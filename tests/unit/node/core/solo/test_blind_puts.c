@@ -192,7 +192,8 @@ static void a_greatest_column_is_put_in_the_generation_of_its_row(void **state)
         MESSAGE(WIDE_WRITE, .wide_write = {ROWS, TEXT("key"), .removal = WIDE_REMOVES_ROW}),
         COLUMBA_OK);
     for (enum wide_kind kind = WIDE_FIRST; kind <= WIDE_GREATEST; kind++) {
-        const struct wide_column column = {.kind = kind, .name = TEXT("n"), .value = TEXT("1")};
+        const struct wide_column column = {
+            .kind = (uint8_t)kind, .name = TEXT("n"), .value = TEXT("1")};
         struct writer columns = writer_with(KIB);
         wide_column_write(&columns, &column);
         assert_int_equal(put(TEXT("key"), writer_done(&columns)), COLUMBA_OK);
