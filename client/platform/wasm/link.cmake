@@ -4,9 +4,6 @@ list(TRANSFORM exports PREPEND columba_bridge_)
 list(APPEND exports malloc free http_finished)
 list(TRANSFORM exports PREPEND -Wl,--export=)
 
-# Browsers download the module, and spend their time in MLS, libsodium and SQLite instead of here.
-target_compile_options(columba_objects PRIVATE -Oz)
-
 # Zig puts the stack first, so that an overflow traps. Below 2 GiB, JavaScript sees every pointer as
 # a positive number.
 add_executable(columba.wasm)
