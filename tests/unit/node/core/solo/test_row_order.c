@@ -139,7 +139,8 @@ static void a_write_that_no_timestamp_could_save_is_told_so(void **state)
 
 static struct slice ruled_of(enum wide_kind kind, const char *value)
 {
-    const struct wide_column column = {.kind = kind, .name = TEXT("n"), .value = TEXT(value)};
+    const struct wide_column column = {
+        .kind = (uint8_t)kind, .name = TEXT("n"), .value = TEXT(value)};
     struct writer writer = writer_with(wide_column_size(&column));
     wide_column_write(&writer, &column);
     return writer_done(&writer);
