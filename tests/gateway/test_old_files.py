@@ -49,6 +49,10 @@ class OldFiles(RuleCase):
         run("fixture-undeclared_edit", self.ann.name, self.room, message)
 
         # The edit has scheduled a check, which is due before this other file's.
+        self.room = unique("plain")
+        self.ann.call(
+            "CreateConversation", url=self.url, conversation=self.room, members=[self.ben.name]
+        )
         other = self.upload(b"other file")
         delete = "columba", "delete", "--from", self.ann.name, "--to", self.room, "--message"
         run(*delete, self.send(other))

@@ -151,11 +151,12 @@ static bool message_stays(struct records_merge *merge, struct slice stored, stru
     return differs;
 }
 
+/* An erased conversation has no kind if it never existed. */
 static bool conversation_is_complete(struct slice row)
 {
     struct cell cell;
     return row_find(row, COLUMN_CONVERSATION_NAME, &cell) &&
-           row_find(row, COLUMN_CONVERSATION_KIND, &cell) &&
+           (cell.value.size == 0 || row_find(row, COLUMN_CONVERSATION_KIND, &cell)) &&
            row_find(row, COLUMN_CONVERSATION_MEMBERSHIP_VERSION, &cell) &&
            bytes_get_u64_be(cell.value.data) != 0;
 }
