@@ -49,13 +49,13 @@ class OldFiles(RuleCase):
         run("fixture-undeclared_edit", self.ann.name, self.room, message)
 
         # The edit has scheduled a check, which is due before this other file's.
-        self.room = unique("plain")
+        encrypted, self.room = self.room, unique("plain")
         self.ann.call(
             "CreateConversation", url=self.url, conversation=self.room, members=[self.ben.name]
         )
         other = self.upload(b"other file")
-        delete = "columba", "delete", "--from", self.ann.name, "--to", self.room, "--message"
-        run(*delete, self.send(other))
+        delete = "columba", "delete", "--from", self.ann.name, "--to"
+        run(*delete, self.room, "--message", self.send(other))
         eventually(lambda: len(b"other file") not in self.listed(self.ann))
         sweeps = metric("file_sweeps_total", self.url)
         eventually(lambda: metric("file_sweeps_total", self.url) > sweeps + 1)
@@ -64,7 +64,7 @@ class OldFiles(RuleCase):
         self.assertIn(message, [each["id"] for each in records if each.get("record") == "file"])
 
         # No full sweep is due, so only the check that the node schedules removes the file.
-        run(*delete, message, "--unsigned")
+        run(*delete, encrypted, "--message", message, "--unsigned")
         eventually(lambda: self.listed(self.ann) == [])
 
     def test_an_unused_attachment_with_exactly_a_week_stays(self) -> None:
