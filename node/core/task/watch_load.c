@@ -96,12 +96,9 @@ static void chunk_received(struct core *core, struct op *op, const struct event 
         step_end(core, op, RETRY_MS);
         return;
     }
-    const struct slice next = chunk.stop.size > 0 ? chunk.stop : key_slice(&end);
-    /* The batch does not copy a value. */
-    uint8_t *kept = effects_allocate(&core->effects, next.size);
-    if (kept == nullptr || !rows_note(core, chunk.rows) ||
-        !batch_write(core, EFFECT_PUT, key_slice(&name),
-                     slice_of(memcpy(kept, next.data, next.size), next.size))) {
+    struct slice next;
+    if (!op_keep(op, chunk.stop.size > 0 ? chunk.stop : key_slice(&end), &next) ||
+        !rows_note(core, chunk.rows) || !batch_write(core, EFFECT_PUT, key_slice(&name), next)) {
         step_end(core, op, RETRY_MS);
         return;
     }

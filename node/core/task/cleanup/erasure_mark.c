@@ -4,6 +4,7 @@
 #include "base/sort.h"
 #include "node/core/coordinator/levels.h"
 #include "node/core/coordinator/read/read.h"
+#include "node/core/coordinator/records/record_row.h"
 #include "node/core/coordinator/write.h"
 #include "node/core/machine/answer.h"
 #include "node/core/machine/clock.h"
@@ -121,14 +122,6 @@ static void name_received(struct core *core, struct op *op)
     marks_continue(core, op);
 }
 
-static enum partition_kind partition_kind_of(uint8_t table)
-{
-    if (table == TABLE_CONVERSATION) {
-        return PARTITION_CONVERSATION;
-    }
-    return table == TABLE_WIDE ? PARTITION_WIDE : PARTITION_USER;
-}
-
 /* One write for each partition. */
 static void marks_continue(struct core *core, struct op *op)
 {
@@ -166,7 +159,7 @@ static void marks_continue(struct core *core, struct op *op)
     COLUMBA_ASSERT(!packed.failed && writer_done(&packed).size > 0);
     const struct message_write write = {.packed = writer_done(&packed), .is_repair = true};
     const struct partition partition =
-        partition_of(&core->cluster, partition_kind_of(key.table), &id);
+        partition_of(&core->cluster, record_partition_kind(key.table), &id);
     write_start(core, op, &partition, &write, CONSISTENCY_QUORUM, marks_continue);
 }
 
