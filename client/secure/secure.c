@@ -1023,23 +1023,33 @@ struct columba_future *secure_clearing_check(struct columba_secure *secure,
     return call_end(future);
 }
 
-struct columba_future *secure_hiding_check(struct columba_secure *secure,
-                                           const struct id *conversation, const struct id *message)
+/* For a task of the store's that knows its conversation by id. */
+static struct columba_future *task_call(struct columba_secure *secure, const struct task *task)
 {
     struct columba_future *future = call_begin_own(secure->client, NULL);
     if (call_is_begun(future)) {
-        struct job *job = job_new(secure, hiding_read, clearing_checked);
+        struct job *job = job_new(secure, task->begin, task->done);
         if (job == NULL) {
             job_refuse(job, future);
         } else {
-            job->task.conversation_id = *conversation;
-            job->task.message = id_out(message);
-            job->task.is_probe = true;
+            job->task.conversation_id = task->conversation_id;
+            job->task.message = task->message;
+            job->task.is_probe = task->is_probe;
             job_wait(future, job);
             job_begin(job);
         }
     }
     return call_end(future);
+}
+
+struct columba_future *secure_hiding_check(struct columba_secure *secure,
+                                           const struct id *conversation, const struct id *message)
+{
+    return task_call(secure, &(struct task){.begin = hiding_read,
+                                            .done = clearing_checked,
+                                            .conversation_id = *conversation,
+                                            .message = id_out(message),
+                                            .is_probe = true});
 }
 
 static struct columba_future *members_call(struct columba_secure *secure, task_step step,
@@ -1155,18 +1165,9 @@ static void users_list(struct device *device)
 struct columba_future *secure_group_users(struct columba_secure *secure,
                                           const struct id *conversation)
 {
-    struct columba_future *future = call_begin_own(secure->client, NULL);
-    if (call_is_begun(future)) {
-        struct job *job = job_new(secure, users_list, group_told);
-        if (job == NULL) {
-            job_refuse(job, future);
-        } else {
-            job->task.conversation_id = *conversation;
-            job_wait(future, job);
-            job_begin(job);
-        }
-    }
-    return call_end(future);
+    return task_call(
+        secure,
+        &(struct task){.begin = users_list, .done = group_told, .conversation_id = *conversation});
 }
 
 static void group_found(struct task *task, const struct columba_error_info *error)

@@ -385,13 +385,14 @@ static bool newcomer_note(struct device *device, const char *owner, const struct
         noted.last_resort =
             task_copy(device, column_of(key_row != NULL ? key_row : row, "package"));
     }
-    if (!device->is_over && key_row == NULL) { /* else the batches are its predecessor's */
+    if (device->is_over) {
+        return false;
+    }
+    if (key_row == NULL) { /* else the batches are its predecessor's */
         device->unclaimed[device->unclaimed_count++] = &device->newcomers[device->newcomer_count];
     }
-    if (!device->is_over) {
-        device->newcomers[device->newcomer_count++] = noted;
-    }
-    return !device->is_over;
+    device->newcomers[device->newcomer_count++] = noted;
+    return true;
 }
 
 static void devices_told(struct device *device, size_t index, const struct answer *answer)
