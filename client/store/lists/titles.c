@@ -82,7 +82,7 @@ static void title_read(struct part *part, const struct message *answer)
     }
     struct titles *titles = part->future->state;
     const bool is_of_peer = answer->type == MESSAGE_MEMBERS;
-    /* Whatever is wrong with the file, it is no refusal for good. */
+    /* A failure of the file is temporary, so the request is repeated. */
     if (is_of_peer ? !peer_keep(titles, &answer->members)
                    : !title_keep(titles, &answer->conversation)) {
         future_refuse(part->future, ERR_UNAVAILABLE, "the store could not save it");

@@ -33,14 +33,14 @@ static bool remembered_read(struct sender *sender, struct columba_future *desk,
     struct columba_store *store = sender->store;
     *out = (struct remembered){.recreation = RECREATION_NONE};
     database_begin(&store->database, DATABASE_READ);
-    sqlite3_stmt *row = database_ask(
-        &store->database,
-        "SELECT recreation, NOT has_left AND name != '' AND (members_version > 0 OR EXISTS (SELECT "
-        "1"
-        " FROM message WHERE conversation = ?1 AND state IN (0, 3))), role, name, other, title,"
-        " avatar, fields, encryption, history, may_send, may_add, retention_s"
-        " FROM conversation WHERE id = ?1",
-        VALUES(of_id(&sender->conversation)));
+    sqlite3_stmt *row =
+        database_ask(&store->database,
+                     "SELECT recreation, NOT has_left AND name != '' AND (members_version > 0 OR"
+                     " EXISTS (SELECT 1 FROM message WHERE conversation = ?1 AND state IN (0, 3))),"
+                     " role, name, other, title,"
+                     " avatar, fields, encryption, history, may_send, may_add, retention_s"
+                     " FROM conversation WHERE id = ?1",
+                     VALUES(of_id(&sender->conversation)));
     if (desk == NULL) {
         database_fail(&store->database, ERR_NO_MEMORY, error_text(ERR_NO_MEMORY));
     } else if (database_row(&store->database, row)) {
