@@ -108,6 +108,26 @@ static bool is_granted(const struct message_ballot *ballot, const struct message
     return ballot->number >= vote->promised && ballot->number > vote->accepted;
 }
 
+static void row_ask(struct core *core, struct op *op);
+
+/* A promise that the next one in line would break is not worth a sync. */
+static bool is_outbid(const struct judging *judging)
+{
+    if (judging->ballot.step != BALLOT_PREPARE) {
+        return false;
+    }
+    list_for_each(link, &judging->latch.waiting)
+    {
+        const struct latch_claim *claim = container_of(link, struct latch_claim, link);
+        const struct judging *later = claim->op->request;
+        if (claim->next == row_ask && later->ballot.step == BALLOT_PREPARE &&
+            later->ballot.number > judging->ballot.number) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void ballot_judge(struct core *core, struct op *op, struct slice row)
 {
     struct judging *judging = op->request;
@@ -116,7 +136,8 @@ static void ballot_judge(struct core *core, struct op *op, struct slice row)
     if (judging->ballot.step == BALLOT_ACCEPT) {
         vote->state = slice_of(NULL, 0); /* the asker has one */
     }
-    if (judging->ballot.step == BALLOT_READ || !is_granted(&judging->ballot, vote)) {
+    if (judging->ballot.step == BALLOT_READ || !is_granted(&judging->ballot, vote) ||
+        is_outbid(judging)) {
         judging_end(core, op, COLUMBA_OK);
         return;
     }

@@ -492,7 +492,9 @@ static void fence_store(struct core *core, struct op *op)
         register_read(core, op, row_confirmed);
         return;
     }
-    register_change(core, op, FENCE_TAG | (change->fence & ~FENCE_TAG_MASK), slice_of(NULL, 0),
+    /* The present time also serves the reads that have begun on other nodes meanwhile. */
+    const uint64_t fence = change->call.stamp != 0 ? change->fence : clock_stamp_fastest(core);
+    register_change(core, op, FENCE_TAG | (fence & ~FENCE_TAG_MASK), slice_of(NULL, 0),
                     fence_stored);
 }
 

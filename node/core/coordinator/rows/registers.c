@@ -34,6 +34,7 @@ struct round {
     uint64_t give_up_ms;
     uint32_t attempts;
     uint32_t pauses;
+    uint64_t yields_until_ms; /* to the rival that has outbid it, if that is still at work */
 
     struct message_ballot ballot; /* as it was asked */
     uint16_t awaited;
@@ -238,6 +239,14 @@ static void round_prepare(struct core *core, struct round *round)
     round_ask(core, round, BALLOT_PREPARE, number, slice_of(NULL, 0));
 }
 
+static void round_look(struct core *core, struct round *round)
+{
+    round->accepted = 0;
+    round->state = slice_of(NULL, 0);
+    round_ask(core, round, BALLOT_READ, 0, slice_of(NULL, 0));
+}
+
+/* The winner has mostly settled what this round wants, and a read disturbs no other ballot. */
 static void pause_over(struct core *core, struct op *op)
 {
     struct round *round = op->request;
@@ -246,23 +255,35 @@ static void pause_over(struct core *core, struct op *op)
         op_deadline_set(core, op, DEADLINE_PAUSE, pause_over);
         return;
     }
-    round_prepare(core, round);
+    (round->is_taken_back ? round_prepare : round_look)(core, round);
 }
 
-/* Another coordinator has a later ballot. */
-static void round_again(struct core *core, struct round *round)
+static uint64_t round_random(const struct core *core, struct round *round)
 {
-    COLUMBA_ASSERT(round->ballot.step != BALLOT_READ);
+    const uint64_t parts[2] = {round->promised, round->attempts++};
+    return XXH3_64bits_withSeed(parts, sizeof(parts), core->config.seed);
+}
+
+static void round_pause(struct core *core, struct round *round)
+{
     if (core->now_ms >= round->give_up_ms) {
         round_fail(core, round, ERR_TIMEOUT);
         return;
     }
-    const uint64_t parts[2] = {round->ballot.number, round->attempts++};
+    const uint64_t random = round_random(core, round);
     uint32_t most = round->attempts < 4 ? 1u << round->attempts : PAUSES_MAX;
-    uint64_t random = XXH3_64bits_withSeed(parts, sizeof(parts), core->config.seed);
     op_phase_next(round->op); /* what is still heard of the ballot is late */
     round->pauses = 1 + (uint32_t)(random % most);
     op_deadline_set(core, round->op, DEADLINE_PAUSE, pause_over);
+}
+
+/* Another coordinator has a later ballot. Among many, none finishes unless the others wait. */
+static void round_yield(struct core *core, struct round *round)
+{
+    COLUMBA_ASSERT(round->ballot.step != BALLOT_READ);
+    const uint64_t quarter_ms = core->config.write_timeout_ms / 4 + 1;
+    round->yields_until_ms = core->now_ms + quarter_ms + round_random(core, round) % quarter_ms;
+    round_pause(core, round);
 }
 
 /* ---- what a quorum says ---- */
@@ -330,17 +351,31 @@ static void round_propose(struct core *core, struct round *round)
     round_ask(core, round, BALLOT_ACCEPT, round->ballot.number, bytes);
 }
 
+/* A change of a revision that has passed can never be applied, so it needs no ballot. */
+static bool needs_ballot(const struct round *round, const struct register_state *state)
+{
+    list_for_each(link, &round->wishes)
+    {
+        const struct register_wish *wish = container_of(link, struct register_wish, link);
+        if (!wish->is_read && wish->change.revision >= state->revision) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void round_read(struct core *core, struct round *round)
 {
     struct register_state state;
     bool is_state = register_state_read(round->state, &state);
     COLUMBA_ASSERT(is_state); /* peer_vote_check */
-    list_for_each(link, &round->wishes)
-    {
-        struct register_wish *wish = container_of(link, struct register_wish, link);
-        wish->told = register_state_tell(&state);
-        history_tell(wish, &state);
+    if (needs_ballot(round, &state)) {
+        round_prepare(core, round);
+        return;
     }
+    const uint64_t revision = state.revision;
+    bool is_applied = wishes_apply(round, &state);
+    COLUMBA_ASSERT(is_applied && state.revision == revision);
     wishes_answer(core, &round->wishes);
     round_end(core, round);
 }
@@ -365,9 +400,12 @@ static void quorum_reached(struct core *core, struct round *round)
 static void quorum_missed(struct core *core, struct round *round)
 {
     if (round->ballot.step == BALLOT_READ) {
-        round_prepare(core, round);
+        const bool yields = round->promised > round->accepted &&
+                            core->now_ms < round->yields_until_ms &&
+                            round->yields_until_ms < round->give_up_ms;
+        (yields ? round_pause : round_prepare)(core, round);
     } else if (round->is_late) {
-        round_again(core, round);
+        round_yield(core, round);
     } else {
         round_fail(core, round,
                    round->replica_error == COLUMBA_OK ? ERR_OUTCOME_UNKNOWN : round->replica_error);
@@ -486,11 +524,7 @@ static void round_start(struct core *core, const struct partition *partition, st
         list_append(&round->wishes, &wish->link);
     }
     list_append(bucket_of(core, &partition->id), &round->link);
-    if (has_changes) {
-        round_prepare(core, round);
-    } else {
-        round_ask(core, round, BALLOT_READ, 0, slice_of(NULL, 0));
-    }
+    (has_changes ? round_prepare : round_look)(core, round);
 }
 
 void register_ask(struct core *core, struct op *op, const struct id *id)

@@ -8,7 +8,9 @@
  * there are changes that succeed, however many want one.
  *
  *   changes  PREPARE -> quorum -> apply -> ACCEPT -> quorum -> answer
- *               ^----- pause <- another coordinator was later ----'
+ *               ^- READ <- pause <- another coordinator was later -'
+ *                   |-> it is still at work -> pause
+ *                   '-> the revision has passed -> answer
  *   reads    READ -> a quorum has the same state, and has promised nothing above it -> answer
  *               '-> PREPARE: one may be half done, and is done first
  *
