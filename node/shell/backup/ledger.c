@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "base/bytes.h"
@@ -239,6 +240,15 @@ static json_t *id_file_identity(struct s3 *s3, const char *backups, const char *
     return destination_file_identity(s3, path);
 }
 
+/* NULL: it is not known, as on S3 and some network file systems. */
+static json_t *file_system_identity(const char *folder)
+{
+    struct statvfs status;
+    return !path_is_s3(folder) && statvfs(folder, &status) == 0 && status.f_fsid != 0
+               ? json_sprintf("%lx", status.f_fsid)
+               : nullptr;
+}
+
 json_t *ledger_home_describe(struct s3 *s3, const char *backups, const char *id)
 {
     char absolute[PATH_MAX];
@@ -247,6 +257,7 @@ json_t *ledger_home_describe(struct s3 *s3, const char *backups, const char *id)
     if (home != nullptr && path != nullptr) {
         /* Without it, a restore from a copy only cannot find the original by itself. */
         (void)json_object_set_new(home, "path", json_string(path));
+        (void)json_object_set_new(home, "file_system", file_system_identity(path));
     }
     return home;
 }
@@ -262,4 +273,19 @@ bool ledger_is_original(struct s3 *s3, const char *backups, const char *id, cons
         (born == nullptr || was_born == nullptr || json_equal(born, was_born));
     json_decref(found);
     return is_same;
+}
+
+/* An empty folder alone may be another site's, or a mount point without its file system. */
+bool ledger_was_deleted(const json_t *home)
+{
+    char ledger[PATH_MAX];
+    const char *path = json_string_value(json_object_get(home, "path"));
+    if (path == nullptr) {
+        return false;
+    }
+    json_t *found = file_system_identity(path);
+    const bool is_same = json_equal(found, json_object_get(home, "file_system"));
+    json_decref(found);
+    path_print(ledger, "%s/" LEDGER_NAME, path);
+    return is_same && access(ledger, F_OK) != 0 && errno == ENOENT;
 }

@@ -39,11 +39,13 @@ const char *ledger_refusal(const struct s3 *like, struct ledger_check *check);
 /* Creates the ledger if there is none. */
 [[nodiscard]] bool ledger_open(struct s3 *s3, const char *backups, char out_id[ID_TEXT_BYTES]);
 [[nodiscard]] bool ledger_has_id(struct s3 *s3, const char *backups, const char *id);
-/* For a manifest: {"path", "file", "born"}, where the ledger is and what tells it from a copy of
- * itself (destination_file_identity). The caller releases it. NULL: errno. */
+/* For a manifest: {"path", "file_system", "file", "born"}, where the ledger is and what tells it
+ * from a copy of itself (destination_file_identity). The caller releases it. NULL: errno. */
 json_t *ledger_home_describe(struct s3 *s3, const char *backups, const char *id);
 /* Whether the folder has the very ledger that `home` describes, under whatever path. */
 bool ledger_is_original(struct s3 *s3, const char *backups, const char *id, const json_t *home);
+/* Whether the folder that `home` describes is there, on the same file system, without a ledger. */
+bool ledger_was_deleted(const json_t *home);
 
 void ledger_day_print(char out_folder[PATH_MAX], const char *backups, uint64_t unix_ms);
 /* Whether the name is the prefix and a number of at least `least`, up to its end or a dash. */

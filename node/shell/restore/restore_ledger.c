@@ -228,15 +228,16 @@ static enum columba_error copy_judge(const struct search *search)
     struct restore_choice *choice = search->choice;
     const uint64_t entries_ms = MAX(choice->erasures.newest_ms, choice->bars.newest_ms);
     time_print(reach, MAX(entries_ms, manifest_number(search->newest, "taken_ms")));
-    if (choice->options->accepts_old_ledger || choice->options->lacks_ledger) {
+    const json_t *home = json_object_get(search->newest, "ledger_home");
+    if (choice->options->accepts_old_ledger || choice->options->lacks_ledger ||
+        ledger_was_deleted(home)) {
         log_warning(choice->options->log, "restoring",
                     "with a copy of the ledger: repeat the erasures, bans, suspensions and unlinks "
                     "that were made since %s",
                     reach);
         return COLUMBA_OK;
     }
-    const char *path =
-        json_string_value(json_object_get(json_object_get(search->newest, "ledger_home"), "path"));
+    const char *path = json_string_value(json_object_get(home, "path"));
     (void)snprintf(choice->text, CONFIG_PROBLEM_BYTES,
                    "the ledger is a copy that reaches to %s, so later erasures, bans, suspensions "
                    "and unlinks would be undone. Make the original in %.300s readable for this "
