@@ -16,8 +16,8 @@ set(library_parts columba_client_core columba_mls columba_trust columba_proto co
 columba_library(columba_client
     FOLDERS calls calls/login calls/references calls/tables database files runtime
         secure secure/attachments secure/device_lists secure/groups secure/messages secure/recovery
-        secure/reports
-        store store/archive store/chat store/lists store/queue
+        secure/reports secure/resend
+        store store/archive store/chat store/lists store/queue store/resend
         platform/linux platform/native platform/posix tunnel
     LIBS ${library_parts} columba_api)
 

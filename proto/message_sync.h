@@ -140,8 +140,11 @@ struct message_sync_events {
 struct message_typing {
     struct id conversation;
     struct slice from; /* name */
+    /* A member's name: the signal says instead that this user has mail (SHARING_RESENDS). It goes
+     * to that user alone, with the user's id in place of a message's. */
+    struct slice to;
 };
-#define TYPING_FIELDS(F) F(NAMED, conversation) F(BYTES, from)
+#define TYPING_FIELDS(F) F(NAMED, conversation) F(BYTES, from) F(BYTES, to)
 
 /* Is a user there: does a device of theirs listen? */
 struct message_presence_read {

@@ -185,7 +185,9 @@ static bool conversation_of_register(struct slice name, struct id *out_conversat
 static bool conversation_of_row(struct slice name, struct slice row, struct id *out_conversation)
 {
     struct slice table = part_take(&name);
-    struct slice key = slice_equal(table, slice_of_text(WELCOMES)) ? row : name;
+    const bool is_mailbox = slice_equal(table, slice_of_text(WELCOMES)) ||
+                            slice_equal(table, slice_of_text(SHARING_RESENDS));
+    struct slice key = is_mailbox ? row : name;
     return key.size >= ID_BYTES && id_from_slice(slice_of(key.data, ID_BYTES), out_conversation);
 }
 
@@ -261,7 +263,8 @@ enum sharing_readers sharing_readers_of(const struct sharing_place *place, const
     if (is_of_table(place, FILE_LEDGER_TABLE) && key_has_user(place, 0, user)) {
         return READERS_THIS_USER;
     }
-    if (is_of_table(place, WELCOMES) || is_of_table(place, HIDINGS)) {
+    if (is_of_table(place, WELCOMES) || is_of_table(place, SHARING_RESENDS) ||
+        is_of_table(place, HIDINGS)) {
         return is_of_user(place, user) ? READERS_THIS_USER : READERS_NOT_THIS_USER;
     }
     switch (sharing_writers_of(place, out_conversation)) {

@@ -20,6 +20,9 @@
 
 enum sharing { SHARED_WITH_NOBODY = 0, SHARED_WITH_ALL = 1, SHARED_BY_OWNER = 2 };
 
+/* A user's mailbox of requests to send a message again, and of their answers. */
+#define SHARING_RESENDS "mls resends"
+
 /* Whether a register or table of this name is one of those shared ones. */
 bool sharing_covers(struct slice name);
 /* Of a register by its name, or of a partition by its table's name, a zero byte, and its key. */
@@ -52,7 +55,7 @@ bool sharing_row_is_public(struct slice key, struct slice column, bool is_id_kno
  *
  *   register "mls claims …"                 all: each change claims a key package
  *   register "mls WORD CONVERSATION …"      the members of the conversation with this id
- *   table "mls welcomes"                    those of the one whose id the row's key begins with
+ *   tables "mls welcomes", "mls resends"    those of the one whose id the row's key begins with
  *   table "mls hidings"                     none but its user: sharing_is_private
  *   any other table                         those of the one whose id the partition's key begins
  * with

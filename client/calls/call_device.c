@@ -1,4 +1,5 @@
 /* columba_typing, _presence, _devices, _device_unlink: who is there, and with what. */
+#include "client/calls/mail_signal.h"
 #include "client/runtime/library.h"
 
 /* True: the future's only request, for a user's replicas, may be filled in. */
@@ -22,7 +23,8 @@ static void user_submit(struct columba_future *future, const struct id *user)
 
 /* ---- typing ---- */
 
-static void typing_submit(struct columba_future *future, const char *from, const char *conversation)
+static void typing_submit(struct columba_future *future, const char *from, const char *conversation,
+                          struct slice to)
 {
     struct slice user;
     struct id id;
@@ -31,9 +33,11 @@ static void typing_submit(struct columba_future *future, const char *from, const
     }
     struct part *part = &future->first;
     part->request = (struct client_request){.node = CLIENT_NODE_ANY};
-    part->request.message = (struct message){
-        .type = MESSAGE_TYPING,
-        .typing = {.conversation = id, .from = slice_of(call_copy(future, user), user.size)}};
+    part->request.message =
+        (struct message){.type = MESSAGE_TYPING,
+                         .typing = {.conversation = id,
+                                    .from = slice_of(call_copy(future, user), user.size),
+                                    .to = slice_of(call_copy(future, to), to.size)}};
     if (!future->is_done) {
         call_route(part, PARTITION_CONVERSATION, &part->request.message.typing.conversation);
         call_submit(future, part);
@@ -45,7 +49,18 @@ struct columba_future *columba_typing(struct columba_client *client, const char 
 {
     struct columba_future *future = call_begin(client, call, call_done_plain);
     if (call_is_begun(future)) {
-        typing_submit(future, from, conversation);
+        typing_submit(future, from, conversation, slice_of("", 0));
+    }
+    return call_end(future);
+}
+
+struct columba_future *call_mail_signal(struct columba_client *client, const char *from,
+                                        const char *conversation, const char *to,
+                                        const struct columba_call *call)
+{
+    struct columba_future *future = call_begin(client, call, call_done_plain);
+    if (call_is_begun(future)) {
+        typing_submit(future, from, conversation, slice_of_text(to));
     }
     return call_end(future);
 }

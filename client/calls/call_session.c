@@ -9,6 +9,7 @@
 #include "client/runtime/library.h"
 #include "client/runtime/session_catch_up.h"
 #include "client/calls/lookups.h"
+#include "client/calls/mail_signal.h"
 #include "client/calls/places.h"
 #include "client/calls/seen.h"
 #include "client/calls/session_item.h"
@@ -43,6 +44,7 @@ struct columba_session {
     uint64_t asked_ms;             /* for its first page */
     bool was_answered;
     bool ignores_loads;
+    bool hears_mail;
     bool is_idle; /* the last page was complete and empty */
     struct delivered delivered;
     char *device_name;
@@ -354,6 +356,11 @@ void session_ignore_loads(struct columba_session *session)
     session->ignores_loads = true;
 }
 
+void session_hear_mail(struct columba_session *session)
+{
+    session->hears_mail = true;
+}
+
 struct columba_session_event *session_events(struct session_opener *opener, size_t *out_count)
 {
     const struct columba_session_page *page = &opener->page->result.session;
@@ -478,7 +485,8 @@ static bool events_keep(struct columba_future *future, const struct message_sync
     }
     for (uint32_t i = 0; i < answer->event_count; i++) {
         const struct message_sync_event *event = &answer->events[i];
-        if (!is_repeated(page, event)) {
+        const bool is_mail = event->kind == HAPPENED_TYPING && !id_is_zero(&event->message);
+        if (!is_repeated(page, event) && (!is_mail || page->session->hears_mail)) {
             item_make(future, event, &page->items[page->count++]);
         }
     }
@@ -730,6 +738,7 @@ void session_restart(struct columba_session *session)
                                         .device = session->device,
                                         .was_placed = true,
                                         .ignores_loads = session->ignores_loads,
+                                        .hears_mail = session->hears_mail,
                                         .delivered = session->delivered,
                                         .device_name = session->device_name,
                                         .watched = session->watched,

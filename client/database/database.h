@@ -22,7 +22,7 @@
 #include "client/database/page_gap.h"
 
 /* Texts of statements in the store's sources; each is a literal. */
-#define DATABASE_STATEMENTS_MAX 256u
+#define DATABASE_STATEMENTS_MAX 320u
 #define DATABASE_TEXT_BYTES 400u
 /* SQLite's application_id of a store ("Colu") and of a key file ("cmls"). */
 #define DATABASE_OF_STORE 1131375733u

@@ -279,6 +279,12 @@ COLUMBA_API enum columba_error_code columba_store_cancel(struct columba_store *s
 COLUMBA_API enum columba_error_code columba_store_retry(struct columba_store *store,
                                                         uint64_t number);
 
+/* Approves that the user's new devices, of which a notice has told, get the messages that this one
+ * sent to that user in the last 14 days. Whoever has reset the user's devices reads them, so ask
+ * the person first. NOT_FOUND: no device of that user has asked. */
+COLUMBA_API enum columba_error_code columba_store_resend(struct columba_store *store,
+                                                         const char *user);
+
 /* --- list: what a screen shows ---------------------------------------------------------------- */
 
 enum columba_message_state {
@@ -309,6 +315,13 @@ struct columba_story {
     const char *title; /* of RENAMED; "": removed, or not known */
 };
 
+/* Whether the store has asked the sender's device for a text that it could not decrypt. */
+enum columba_resend {
+    COLUMBA_RESEND_NONE = 0,
+    COLUMBA_RESEND_WAITING, /* without a `problem`, the text is there but lacks its last edit */
+    COLUMBA_RESEND_FAILED,  /* a notice (columba_secure_next_notice) says why */
+};
+
 struct columba_stored_message {
     uint64_t number; /* the same for ever, in this file; never used again */
     enum columba_message_state state;
@@ -325,6 +338,7 @@ struct columba_stored_message {
     struct columba_message message;
     bool is_moderated; /* it was deleted by a backend or an admin, and not by its sender */
     const struct columba_story *story; /* NULL: it is a message */
+    enum columba_resend resend;
 };
 
 struct columba_stored_details {

@@ -636,6 +636,10 @@ struct columba_future *secure_open_content(struct columba_secure *secure,
  * that, and tells the user. */
 void secure_note_second_text(struct columba_secure *secure, const struct id *conversation,
                              const struct id *message, struct slice sender);
+/* A problem for columba_secure_next_notice, unless the same one is waiting there. */
+void secure_notice_add(struct columba_secure *secure, const char *user, const char *text);
+/* Whether the device has ever encrypted a text. */
+bool secure_has_sent(const struct columba_secure *secure);
 /* secure/own_text.c: a row of the history with its text and its edit opened, in the arena. False:
  * this device has not written both, or has them no more. */
 bool secure_own_row(struct columba_secure *secure, const struct id *conversation,

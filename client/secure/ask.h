@@ -27,6 +27,8 @@ enum ask_type {
     ASK_BAN,             /* `change` */
     ASK_CLEAR_CHAT,      /* `deletion`, of all up to its message */
     ASK_ENCRYPT,         /* `change`, without members: sets the conversation to encrypted */
+    ASK_DELETE_ROW,      /* `write` */
+    ASK_SIGNAL,          /* `change`: its one member has mail */
 };
 
 /* As columba.h describes them; what they point to lives until the answer. */

@@ -22,6 +22,7 @@
  *   table "mls files", partition USER, ID    a file that was sent, in chunks: attachment.h
  *   table "mls deletions", partition USER, CONVERSATION    what the user has deleted: deletion.c
  *   table "mls hidings", the same partitions    … and has deleted for themselves
+ *   table "mls resends", partition USER      requests to send a message again: resend/mailbox.h
  *   a register "mls claims DEVICE"           its revision counts the packages that were claimed:
  *       whoever moves it from N to N + 1 has package N, and nobody else has
  *
@@ -79,6 +80,7 @@
  *   handover.c   a secret for another device of the user
  *
  * recovery/ has the snapshots that a lost device leaves, and how another one reads with them.
+ * resend/ asks for a message that could not be decrypted, and answers.
  */
 #ifndef COLUMBA_CLIENT_SECURE_DEVICE_H
 #define COLUMBA_CLIENT_SECURE_DEVICE_H
@@ -334,6 +336,8 @@ struct device {
 
     /* message.c: */
     struct slice sealed;
+    struct slice signed_body;        /* of the text that is being encrypted: perhaps a wrap … */
+    const struct wrap_key *wrap_key; /* … under this key; NULL: it is none */
     uint64_t read_epoch;    /* file_read_epoch, before the group was followed for the message */
     uint32_t retention_s;   /* of the conversation, which is asked for before each text */
     uint64_t unset_version; /* its membership version, if it has no encryption setting; else 0 */

@@ -118,6 +118,13 @@ static const char *const migrations[] = {
            " WITHOUT ROWID;"
            "CREATE TRIGGER arrivals_gone AFTER DELETE ON groups BEGIN"
            " DELETE FROM arrivals WHERE owner = old.number; END",
+    /* resend/readers.h. Each group lists its members again, unless it does so anyway. */
+    [17] = "ALTER TABLE texts ADD COLUMN number INTEGER;"
+           "CREATE TABLE readers (conversation BLOB NOT NULL, user BLOB NOT NULL,"
+           " since INTEGER NOT NULL, PRIMARY KEY (conversation, user)) WITHOUT ROWID;"
+           "CREATE TABLE former_keys (user BLOB NOT NULL, until INTEGER NOT NULL,"
+           " keys BLOB NOT NULL, PRIMARY KEY (user, until)) WITHOUT ROWID;"
+           "UPDATE groups SET members_version = 0 WHERE members_version < 0x7fffffffffffffff",
 };
 
 static const struct file_format format = {
@@ -234,6 +241,11 @@ static void texts_begin(struct device *device)
         VALUES(of_number(device->environment.now_s(NULL))));
     database_do(&device->database, "DELETE FROM awaited WHERE message < ?1",
                 VALUES(of_id(&oldest)));
+    /* Only once no text is left that they were the readers of. */
+    database_do(&device->database,
+                "DELETE FROM former_keys WHERE until < (SELECT ifnull(min(number),"
+                " 0x7fffffffffffffff) FROM texts)",
+                NO_VALUES);
 }
 
 bool file_format_check(struct database *database)
@@ -384,8 +396,9 @@ static void text_keep(struct member_group *group, const struct task *task, struc
     const bool has_secret = task->kind == TEXT_MESSAGE && wrap_secret_derive(proof, secret);
     database_do(&device->database,
                 "INSERT INTO texts (conversation, message, seal, body, sender, state, kind,"
-                " retention_s, over_s, proof, owner, epoch, secret)"
-                " VALUES (?1, ?2, ?3, ?4, ?5, length(?5) > 0, ?6, ?7, ?8, ?9, ?10, ?11, ?12)"
+                " retention_s, over_s, proof, owner, epoch, secret, number)"
+                " VALUES (?1, ?2, ?3, ?4, ?5, length(?5) > 0, ?6, ?7, ?8, ?9, ?10, ?11, ?12,"
+                " (SELECT uses FROM owner WHERE length(?5) = 0))"
                 " ON CONFLICT DO NOTHING",
                 VALUES(of_id(&device->conversation),
                        of_bytes(slice_of(task->message.bytes, ID_BYTES)), seal_of(sealed, seal),
@@ -410,15 +423,20 @@ static struct slice proof_of(struct device *device, const struct mls_outcome *ou
     return proof;
 }
 
-/* The store and the archive keep it, so that the user's devices can wrap the message's edits. */
+/* The store and the archive keep it, so that the user's devices can wrap the message's edits, and
+ * this one can send the text again. */
 static struct slice own_proof_of(struct device *device, const struct mls_outcome *outcome)
 {
     const struct task *task = device->storing;
-    if (task->kind != TEXT_MESSAGE || task->body.size <= CONTENT_TYPE_AT) {
+    if (task->kind == TEXT_REACTION || task->body.size <= CONTENT_TYPE_AT) {
         return slice_of(NULL, 0);
     }
-    const struct slice proof = proof_make_own(outcome, mls_identity_signature_key(device->identity),
-                                              task->body, &device->arena);
+    struct slice proof = proof_make_own(outcome, mls_identity_signature_key(device->identity),
+                                        device->signed_body, &device->arena);
+    if (proof.size > 0 && device->wrap_key != NULL) {
+        proof = proof_add_key(proof, task->body.data[CONTENT_TYPE_AT], device->wrap_key,
+                              &device->arena);
+    }
     if (proof.size == 0) {
         database_fail(&device->database, ERR_NO_MEMORY, "out of memory for a signature");
     }

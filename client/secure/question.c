@@ -2,6 +2,7 @@
 #include <stdio.h>
 
 #include "client/calls/call_clear.h"
+#include "client/calls/mail_signal.h"
 #include "client/calls/members_only.h"
 #include "client/include/columba_moderation.h"
 #include "client/include/columba_profile.h"
@@ -69,6 +70,11 @@ static struct columba_future *ask_call(struct columba_client *client, const stru
                                                   .by = ask->of.change.by,
                                                   .encryption = COLUMBA_ENCRYPTION_ENCRYPTED},
             call);
+    case ASK_DELETE_ROW:
+        return columba_row_delete(client, &ask->of.write, call);
+    case ASK_SIGNAL:
+        return call_mail_signal(client, ask->of.change.by, ask->of.change.conversation,
+                                ask->of.change.members[0], call);
     case ASK_NOTHING:
         break;
     }

@@ -3,6 +3,7 @@
  */
 #include <stdio.h>
 
+#include "client/calls/mail_signal.h"
 #include "client/secure/file.h"
 #include "client/secure/job.h"
 #include "client/secure/device_lists/known.h"
@@ -90,6 +91,7 @@ struct columba_session *secure_session_begin(struct columba_secure *secure, stru
         secure->has_given = false;
         secure->has_store = true;
         session_open_by(session, &secure->opener);
+        session_hear_mail(session);
     }
     return session;
 }
@@ -117,6 +119,21 @@ const struct columba_secure_notice *columba_secure_next_notice(struct columba_se
                    secure->notice.user != NULL
                ? &secure->notice
                : NULL;
+}
+
+void secure_notice_add(struct columba_secure *secure, const char *user, const char *text)
+{
+    database_begin(&secure->device->database, DATABASE_WRITE);
+    known_notice_add(secure->device, slice_of_text(user), text, true);
+    (void)database_end(&secure->device->database); /* the message's `resend` tells it too */
+}
+
+bool secure_has_sent(const struct columba_secure *secure)
+{
+    struct database *database = &secure->device->database;
+    database_begin(database, DATABASE_READ);
+    const bool has_sent = database_number(database, "SELECT uses FROM owner") > 0;
+    return database_end(database) != COLUMBA_OK || has_sent;
 }
 
 void secure_note_second_text(struct columba_secure *secure, const struct id *conversation,

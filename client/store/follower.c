@@ -7,6 +7,8 @@
 #include "client/store/chat/chat.h"
 #include "client/store/chat/reconcile.h"
 #include "client/store/follower.h"
+#include "client/store/resend/resender.h"
+#include "client/store/resend/wanted.h"
 
 /*
  * What comes for the user, into the file: a node is found, a session goes on from where the file
@@ -155,6 +157,7 @@ static void message_keep(struct columba_store *store, const struct columba_futur
     }
     if (event->type == COLUMBA_SESSION_MESSAGE || event->type == COLUMBA_SESSION_EDITED) {
         typing_heard(store, &conversation, event->message.from, false);
+        wanted_add_event(store, event);
     }
     if (event->type == COLUMBA_SESSION_MESSAGE && store->follower.doubt_due_ms != 0) {
         spans_forget_untold(&store->database, &conversation); /* it may be a mention there */
@@ -197,7 +200,9 @@ static void event_keep(struct columba_store *store, const struct columba_future 
     case COLUMBA_SESSION_OFFLINE:
         return;
     case COLUMBA_SESSION_TYPING:
-        if (!blocked_has(database, event->by)) {
+        if (!id_is_zero(&message)) { /* client/calls/mail_signal.h */
+            resender_note_mail(store);
+        } else if (!blocked_has(database, event->by)) {
             typing_heard(store, &conversation, event->by, true);
         }
         return;
@@ -369,6 +374,7 @@ static void page_came(struct columba_future *future, void *user)
     cursor_remember(follower, slice_of(page->cursor, page->cursor_bytes));
     if (page->is_complete && !follower->is_complete) {
         inbox_read(store);
+        resender_note_mail(store);
     }
     if (page->count > 0) {
         markers_release(store);
@@ -378,6 +384,7 @@ static void page_came(struct columba_future *future, void *user)
     columba_future_destroy(future);
     undecided_wake(store);
     reconcile_wake(store);
+    resender_resume(store);
     if (begins_anew) {
         follower_fail(store, &(struct columba_error_info){.code = COLUMBA_ERROR_OK});
     } else {

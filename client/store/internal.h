@@ -8,6 +8,7 @@
  *   queue.c          what the application says of messages to be sent, and of those that were
  *   follower.c       what comes for the user, into the file
  *   undecided.c      messages that came without a body, until they have one
+ *   resend/          messages that could not be decrypted, from and for other devices
  *   inbox.c          the user's conversations, as the nodes list them
  *   sender.c         what is queued, out of it
  *   unsent.c         messages that are deleted or edited while they are being sent
@@ -151,6 +152,15 @@ struct reconcile { /* chat/reconcile.h */
     bool is_done;                  /* the file need not be asked */
 };
 
+struct resender { /* resend/resender.h */
+    struct retry retry;
+    struct columba_future *asking;
+    struct resend_round *round; /* NULL: none is under way */
+    bool is_begun;
+    bool has_mail; /* perhaps */
+    bool is_idle;  /* until its alarm, or a wake */
+};
+
 struct titles {
     struct retry retry;
     struct columba_future *reading;
@@ -240,6 +250,7 @@ struct columba_store {
     struct blocked blocked;
     struct undecided undecided;
     struct reconcile reconcile;
+    struct resender resender;
     struct titles titles;
     struct inbox inbox;
     struct typing typing;

@@ -18,6 +18,9 @@
     " old.file NOTNULL AND old.state IN (0, 3) BEGIN DELETE FROM file WHERE id = old.file"         \
     " AND conversation ISNULL AND NOT EXISTS (SELECT 1 FROM message WHERE file = old.file); END;"
 
+#define THEN_REDRAWN                                                                               \
+    " BEGIN UPDATE message SET version = version + 1 WHERE number = new.number; END;"
+
 /* An id that waits (post.c) is one of a message that has not left. `countable` is 1 for what can be
  * unread. `version` counts changes: by it a list knows what to draw again. `gone_ms` is when a
  * message's time is over; 0: never. `is_sealed`: it is encrypted for devices, and what its row has
@@ -193,6 +196,18 @@ static const char *const migrations[] = {
            /* chat/reconcile.h */
            "ALTER TABLE conversation ADD COLUMN unchecked BLOB;"
            "CREATE INDEX conversation_unchecked ON conversation (number) WHERE unchecked NOTNULL;"
+           /* resend/wanted.h. `number` is the message's. */
+           "CREATE TABLE wanted (number INTEGER PRIMARY KEY, edit_number INTEGER NOT NULL,"
+           " secret BLOB, state INTEGER NOT NULL DEFAULT 0, due_ms INTEGER NOT NULL,"
+           " asked_ms INTEGER, asks INTEGER NOT NULL DEFAULT 0);"
+           "CREATE INDEX wanted_due ON wanted (due_ms) WHERE state = 0;"
+           "CREATE TRIGGER wanted_came AFTER INSERT ON wanted" THEN_REDRAWN
+           "CREATE TRIGGER wanted_changed AFTER UPDATE OF state ON wanted" THEN_REDRAWN
+           "CREATE TRIGGER wanted_gone AFTER DELETE ON message"
+           " BEGIN DELETE FROM wanted WHERE number = old.number; END;"
+           /* resend/resender.c. The key was not a reader of messages up to `held_ms`. */
+           "CREATE TABLE approval (key BLOB NOT NULL, user TEXT NOT NULL, held_ms INTEGER NOT NULL,"
+           " is_given INTEGER NOT NULL DEFAULT 0, PRIMARY KEY (user, key)) WITHOUT ROWID;"
            "UPDATE conversation SET is_titled = 0",
 };
 

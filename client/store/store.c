@@ -13,6 +13,7 @@
 #include "client/secure/device_lists/standing.h"
 #include "client/store/chat/chat.h"
 #include "client/store/chat/reconcile.h"
+#include "client/store/resend/resender.h"
 #include "client/database/beside.h"
 #include "client/store/internal.h"
 #include "client/store/peek.h"
@@ -187,6 +188,7 @@ static void work_begin(struct columba_store *store)
         blocked_begin(store);
         undecided_begin(store);
         reconcile_begin(store);
+        resender_begin(store);
     }
 }
 
@@ -202,6 +204,7 @@ static void work_end(struct columba_store *store)
         blocked_end(store);
         undecided_end(store);
         reconcile_end(store);
+        resender_end(store);
         titles_end(store);
         scrub_end(&store->scrub);
         trim_end(store);

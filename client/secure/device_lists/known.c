@@ -8,6 +8,7 @@
 #include "client/secure/device.h"
 #include "client/secure/device_lists/known.h"
 #include "client/secure/groups/unvouched.h"
+#include "client/secure/resend/readers.h"
 
 /* The row is open until known_close. */
 static bool known_open(struct device *device, struct slice user, struct known *out,
@@ -299,6 +300,7 @@ enum columba_error known_grow(struct device *device, struct slice user, const st
     database_begin(database, is_urgent ? DATABASE_MAKE_SURE : DATABASE_WRITE);
     if (known.size > 0 && has_changed) {
         groups_outdate(device);
+        readers_note_former_keys(device, user, &before->roster);
     }
     if (known.size > 0 && has_changed && !is_own_act) {
         acts_tell(device, user, acts_since(known, roster), before->is_verified);

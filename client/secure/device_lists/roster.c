@@ -45,6 +45,16 @@ bool roster_next_act(struct slice *rest, struct roster_act *out)
     return true;
 }
 
+const struct roster_act *roster_find_key(const struct roster *roster, struct slice key)
+{
+    for (size_t i = 0; i < roster->device_count; i++) {
+        if (slice_equal(roster->devices[i].key, key)) {
+            return &roster->devices[i];
+        }
+    }
+    return NULL;
+}
+
 const struct roster_act *roster_find(const struct roster *roster, struct slice name)
 {
     for (size_t i = 0; i < roster->device_count; i++) {

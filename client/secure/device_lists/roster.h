@@ -93,6 +93,7 @@ bool roster_goes_on(struct slice known, struct slice shown);
 bool roster_next_act(struct slice *rest, struct roster_act *out);
 /* The device of that name that is in; NULL: none. */
 const struct roster_act *roster_find(const struct roster *roster, struct slice name);
+const struct roster_act *roster_find_key(const struct roster *roster, struct slice key);
 /* Whether the key is, or was, one of the user's devices' in a good roster. What stands before its
  * last beginning counts where the judge believes how that began: anybody may have written it. */
 bool roster_had(struct slice user, const struct roster *roster, const struct roster_judge *judge,

@@ -6,6 +6,7 @@
 #include "client/secure/device_lists/known.h"
 #include "client/secure/groups/trail.h"
 #include "client/secure/groups/unvouched.h"
+#include "client/secure/resend/readers.h"
 
 /* The nodes take one change of members at a time, and send away what has waited or lost too often.
  * That comes again at a random moment within a time that fifty changes fit into. */
@@ -234,7 +235,7 @@ static void members_listed(struct device *device)
 {
     if (device->has_too_many) {
         task_fail(device, ERR_TOO_LARGE, TOO_MANY_FORMAT, GROUP_DEVICES_MAX);
-    } else {
+    } else if (readers_note_members(device, &device->members)) {
         members_compare(device, &device->members, members_claimed);
     }
 }

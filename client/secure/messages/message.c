@@ -185,7 +185,9 @@ static void text_seal(struct device *device, bool has_newcomer)
     if (!identity_check(device) || !envelope_restore(device) || !moves_prepare(device)) {
         return;
     }
+    device->wrap_key = NULL;
     const struct slice body = has_newcomer ? wrap_task_seal(device) : task->body;
+    device->signed_body = body;
     if (device->is_over) {
         return;
     }

@@ -184,7 +184,8 @@ struct slice wrap_task_seal(struct device *device)
         task->kind == TEXT_EDIT ? task->body : slice_of(padded, sizeof(padded));
     const size_t size = content.size + WRAP_OVERHEAD_BYTES;
     uint8_t *bytes = task_allocate(device, size);
-    if (bytes == NULL) {
+    struct wrap_key *key = bytes == NULL ? NULL : task_allocate(device, sizeof(*key));
+    if (key == NULL) {
         return slice_of(NULL, 0);
     }
     uint8_t secret[WRAP_KEY_BYTES];
@@ -199,16 +200,16 @@ struct slice wrap_task_seal(struct device *device)
                   "device lacks the message's key: use another device, or send a new message");
         return slice_of(NULL, 0);
     }
-    struct wrap_key key = {.change = id_in(&task->change)};
-    key_derive(secret, task->kind, &device->conversation, &message, &key);
+    key->change = id_in(&task->change);
+    key_derive(secret, task->kind, &device->conversation, &message, key);
+    device->wrap_key = key;
     if (task->kind == TEXT_REACTION) {
         COLUMBA_ASSERT(task->body.size > 0 && task->body.size <= sizeof(padded));
         memcpy(padded, task->body.data, task->body.size);
     }
-    wrap_write(&key, content, bytes);
+    wrap_write(key, content, bytes);
     sodium_memzero(padded, sizeof(padded));
     sodium_memzero(secret, sizeof(secret));
-    sodium_memzero(&key, sizeof(key));
     return slice_of(bytes, size);
 }
 

@@ -6,6 +6,7 @@
 #include "base/assert.h"
 #include "client/secure/handover.h"
 #include "client/secure/recovery/replay.h"
+#include "client/store/resend/resender.h"
 #include "proto/pair.h"
 
 /* Stored messages that one request covers. Their page is one transaction. */
@@ -417,6 +418,7 @@ static void batch_begin(struct reconcile *reconcile)
     } else if (!is_found) {
         reconcile->is_done = true;
         comparison_drop(reconcile);
+        resender_resume(reconcile->retry.store);
     } else if (comparison->count == 0) {
         batch_finish(reconcile);
     } else if (has_plain && !comparison->knows_joining) {

@@ -4,6 +4,7 @@
 #include "client/secure/attachments/cache.h"
 #include "client/store/chat/chat.h"
 #include "client/store/internal.h"
+#include "client/store/resend/wanted.h"
 #include "client/store/row.h"
 #include "client/store/lists/words.h"
 #include "proto/content.h"
@@ -142,6 +143,9 @@ bool post_show(struct columba_store *store, struct columba_future *page, const s
         return false;
     }
     thread_count(store, post, &out->message);
+    if (store->is_secure) {
+        wanted_show(&store->database, out);
+    }
     return changes_show(store, page, out);
 }
 
@@ -335,6 +339,16 @@ void posts_classify(struct columba_store *store)
     database_enough(next);
 }
 
+/* The session's events are asked for at any age, so that both sides learn of a loss. */
+static void ciphertext_want(struct columba_store *store, const struct post *post,
+                            const struct message_history_row *row)
+{
+    const uint64_t now_ms = client_unix_ms(store->client->core);
+    if (message_id_unix_ms(&post->id) + RESEND_WINDOW_MS > now_ms) {
+        wanted_add(store, post->number, row->edit_number);
+    }
+}
+
 static void post_insert(struct columba_store *store, const struct id *conversation,
                         const struct message_history_row *row, bool is_sealed)
 {
@@ -355,6 +369,9 @@ static void post_insert(struct columba_store *store, const struct id *conversati
                        of_number(row->is_undecided), thread_parent(row, &parent)));
     post.number = (uint64_t)sqlite3_last_insert_rowid(store->database.handle);
     post_classify(&store->database, &post, row);
+    if (form_of(row, is_sealed) == POST_CIPHERTEXT) {
+        ciphertext_want(store, &post, row);
+    }
     conversation_heard(store, conversation, secrecy_of(row, is_sealed));
     words_change(store, &post, true);
 }
@@ -385,6 +402,11 @@ static bool post_update(struct columba_store *store, const struct post *post,
                        of_number(row->is_undecided), thread_parent(row, &parent),
                        of_number(post_is_waiting(&now.id))));
     post_classify(&store->database, &now, row);
+    if (form_of(row, is_sealed) == POST_CIPHERTEXT) {
+        ciphertext_want(store, &now, row);
+    } else if (store->is_secure) {
+        wanted_settle(&store->database, now.number, row);
+    }
     conversation_heard(store, &post->conversation, secrecy_of(row, is_sealed));
     if (row->is_deleted || row->edit_number > 0) {
         words_are_old(store);
@@ -513,6 +535,10 @@ bool post_put(struct columba_store *store, const struct id *conversation,
         retention_take(&merged, row->lifetime_s);
     }
     bool is_changed = post_update(store, &post, &merged, is_sealed);
+    if (!is_opened && !merged.is_deleted && row->edit_number > merged.edit_number && is_sealed &&
+        encryption_of_content(row->edited) == ENCRYPTION_END_TO_END) {
+        wanted_add(store, post.number, row->edit_number);
+    }
     /* A plain row is the nodes' now, and must never be sent. A sealed one stays ours, and has
      * arrived only if its text comes back: else the next message would not name it. */
     const bool has_arrived = !post.is_sealed || (is_opened && row_is_opened(row));

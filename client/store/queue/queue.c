@@ -3,6 +3,7 @@
 #include "base/name.h"
 #include "client/store/chat/chat.h"
 #include "client/store/internal.h"
+#include "client/store/resend/resender.h"
 #include "client/store/names.h"
 #include "client/store/row.h"
 #include "proto/content.h"
@@ -498,6 +499,24 @@ enum columba_error_code columba_store_acknowledge(struct columba_store *store, u
     database_begin(&store->database, DATABASE_WRITE);
     database_do(&store->database, "UPDATE message SET incoming = 2 WHERE number = ?1",
                 VALUES(of_number(number)));
+    const enum columba_error error = database_end(&store->database);
+    return call_over(store, error, store->database.text);
+}
+
+enum columba_error_code columba_store_resend(struct columba_store *store, const char *user)
+{
+    enum columba_error_code code;
+    if (!is_writable(store, &code)) {
+        return code;
+    }
+    if (user == NULL || name_problem(slice_of_text(user)) != NULL) {
+        return call_over(store, ERR_INVALID, "give the name of the user whose device has asked");
+    }
+    database_begin(&store->database, DATABASE_MAKE_SURE);
+    if (!resender_approve(store, user)) {
+        database_fail(&store->database, ERR_NOT_FOUND,
+                      "no new device of that user has asked for earlier messages");
+    }
     const enum columba_error error = database_end(&store->database);
     return call_over(store, error, store->database.text);
 }

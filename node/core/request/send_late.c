@@ -24,6 +24,7 @@ struct late {
     struct id message;
     struct slice content;
     struct slice fence;
+    bool is_outdated; /* a ciphertext, and the members have changed since its id was made */
     bool may_fence;
     bool has_written; /* the fence */
     uint64_t newest_ms;
@@ -202,7 +203,7 @@ static void newest_read(struct core *core, struct op *op)
     }
     const struct id newest =
         first_row(op, &row) ? clustering_to_id(TABLE_MESSAGE, row.clustering.data) : late->message;
-    if (id_compare(&newest, &late->message) <= 0) {
+    if (id_compare(&newest, &late->message) <= 0 && !late->is_outdated) {
         late_stay(core, op);
         return;
     }
@@ -227,6 +228,15 @@ static struct slice fence_make(struct op *op, struct slice sent)
     return slice_of(bytes, content_size(&fence));
 }
 
+static bool is_outdated(const struct core *core, const struct op *op,
+                        const struct message_send *send)
+{
+    const uint64_t made_ms = message_id_unix_ms(&send->message);
+    const uint64_t changed_ms = hlc_unix_ms(op->admission->membership_version);
+    return encryption_of_content(send->content) == ENCRYPTION_END_TO_END && made_ms < changed_ms &&
+           changed_ms <= core->unix_ms;
+}
+
 void send_late_check(struct core *core, struct op *op, const struct message_send *send,
                      op_next *stays)
 {
@@ -243,6 +253,7 @@ void send_late_check(struct core *core, struct op *op, const struct message_send
                           .message = send->message,
                           .content = send->content,
                           .fence = fence,
+                          .is_outdated = is_outdated(core, op, send),
                           .request = op->request,
                           .status = op->status,
                           .stays = stays};

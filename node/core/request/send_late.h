@@ -19,6 +19,9 @@
  *   - before the message that it replies to, or that its client has just sent;
  *   - well before a message from a fast clock, which this node has stored.
  *
+ * A late ciphertext is moved even if no message is newer, when the members have changed since. Each
+ * change ends an epoch of its group, and readers keep the keys of only a few.
+ *
  * The fence and the register need a quorum of all replicas, so sends at weaker levels are not
  * moved.
  */

@@ -20,7 +20,31 @@ struct typing {
     struct id conversation;
     struct id user;
     struct slice name;
+    struct id addressee; /* zero: all members */
 };
+
+static struct fanout_order order_of(const struct op *op)
+{
+    const struct typing *typing = op->request;
+    return (struct fanout_order){.kind = HAPPENED_TYPING,
+                                 .conversation = typing->conversation,
+                                 .message = typing->addressee,
+                                 .sender = typing->user,
+                                 .from = typing->name,
+                                 .membership_version = op->admission->membership_version};
+}
+
+static void addressee_loaded(struct core *core, struct op *op)
+{
+    if (op->status.error != COLUMBA_OK || op->load->count == 0) {
+        op_end(core, op);
+        return;
+    }
+    struct fanout_order order = order_of(op);
+    order.users = op->load->users;
+    order.user_count = op->load->count;
+    fanout_begin(core, op, &order, NULL);
+}
 
 static void typing_admitted(struct core *core, struct op *op)
 {
@@ -28,15 +52,16 @@ static void typing_admitted(struct core *core, struct op *op)
     COLUMBA_ASSERT(typing->name.size > 0 && typing->name.size <= NAME_MAX_BYTES);
     enum columba_error error = op->status.error;
     op_reply_status(core, op);
+    if (error == COLUMBA_OK && !id_is_zero(&typing->addressee)) {
+        const struct members_choice choice = {.among = slice_of(typing->addressee.bytes, ID_BYTES)};
+        members_choose(core, op, &typing->conversation, &choice, addressee_loaded);
+        return;
+    }
     if (error != COLUMBA_OK || op->admission->is_channel || op->admission->has_blocked) {
         op_end(core, op);
         return;
     }
-    struct fanout_order order = {.kind = HAPPENED_TYPING,
-                                 .conversation = typing->conversation,
-                                 .sender = typing->user,
-                                 .from = typing->name,
-                                 .membership_version = op->admission->membership_version};
+    const struct fanout_order order = order_of(op);
     fanout_begin(core, op, &order, NULL);
 }
 
@@ -87,6 +112,9 @@ void request_typing(struct core *core, const struct event *event)
     struct typing *typing = op->request;
     typing->conversation = request->conversation;
     typing->user = id_of_name_beside(&typing->conversation, ID_USER, request->from);
+    typing->addressee = request->to.size == 0
+                            ? (struct id){{0}}
+                            : id_of_name_beside(&typing->conversation, ID_USER, request->to);
     if (!op_keep(op, request->from, &typing->name)) {
         op_refuse(core, op, ERR_NO_MEMORY, NULL);
         return;

@@ -433,7 +433,7 @@ static void target_tell(struct core *core, struct op *op, struct target *target)
     uint32_t count = 0;
     for (uint32_t i = 0; i < target->member_count; i++) {
         const struct id *user = &fanout->users[target->members[i]];
-        if (!id_equal(user, &fanout->order.sender)) {
+        if (fanout->order.users != NULL || !id_equal(user, &fanout->order.sender)) {
             users[count++] = *user;
         }
     }

@@ -379,6 +379,8 @@ static inline struct told world_carry_out(const struct ask *ask)
     case ASK_DELETE:
     case ASK_CLEAR_CHAT:
     case ASK_ENCRYPT:
+    case ASK_DELETE_ROW:
+    case ASK_SIGNAL:
         break;
     }
     return told;
