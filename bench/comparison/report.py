@@ -149,24 +149,27 @@ def title(row: Row, rows: list[Row]) -> str:
     return f"`{row.scenario}`: {row.title}"
 
 
-def figures(rows: list[Row], turns: list[Turn]) -> str:
+def figures(rows: list[Row], turns: list[Turn], *, brief: bool = False) -> str:
+    """With `brief`, a statistic that all rows share stands once, below the table."""
     groups = by_contender(of_scenario(turns, *(row.scenario for row in rows)))
     if not groups:
         return ""
     first, *others = groups
-    return table(
-        ["Measure", "Statistic", *groups, *(f"{first} ÷ {other}" for other in others)],
+    header = ["Measure", "Statistic", *groups, *(f"{first} ÷ {other}" for other in others)]
+    lines = [
         [
-            [
-                title(row, rows),
-                statistics_of(row, groups),
-                *(cell(row, group) for group in groups.values()),
-                *(ratio(row, groups[first], groups[other]) for other in others),
-            ]
-            for row in rows
-            if values(row, turns)
-        ],
-    )
+            title(row, rows),
+            statistics_of(row, groups),
+            *(cell(row, group) for group in groups.values()),
+            *(ratio(row, groups[first], groups[other]) for other in others),
+        ]
+        for row in rows
+        if values(row, turns)
+    ]
+    if not brief or len({line[1] for line in lines}) != 1:
+        return table(header, lines)
+    header, *shorter = ([measure, *rest] for measure, _, *rest in [header, *lines])
+    return f"{table(header, shorter)}\n\n{lines[0][1]}."
 
 
 def incidents(turns: list[Turn]) -> str:
