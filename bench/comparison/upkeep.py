@@ -1,4 +1,4 @@
-"""The scenarios of bench/upkeep. docs/internals/benchmarks.md describes them."""
+"""The scenarios of bench/upkeep. bench/README.md describes them."""
 
 import hashlib
 import json
