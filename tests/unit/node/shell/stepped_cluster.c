@@ -314,6 +314,11 @@ uint64_t stepped_now_ms(void)
     return now_ms;
 }
 
+void stepped_wall_set(uint64_t unix_ms)
+{
+    wall_base_ms = unix_ms - now_ms;
+}
+
 void stepped_stand(void)
 {
     pthread_mutex_lock(&lock);
@@ -346,7 +351,9 @@ void stepped_release(void)
 __attribute__((visibility("default"))) int clock_gettime(clockid_t clock, struct timespec *out_time)
 {
     const bool is_wall = clock == CLOCK_REALTIME;
-    if (!is_stepper || (!is_wall && clock != CLOCK_MONOTONIC && clock != CLOCK_MONOTONIC_COARSE)) {
+    const bool is_monotonic =
+        clock == CLOCK_MONOTONIC || clock == CLOCK_MONOTONIC_COARSE || clock == CLOCK_BOOTTIME;
+    if (!is_stepper || (!is_wall && !is_monotonic)) {
         return (int)syscall(SYS_clock_gettime, clock, out_time);
     }
     const uint64_t ahead_ms = acting == NULL ? 0 : (uint64_t)acting->ahead_ms;

@@ -83,6 +83,8 @@ const char *stepped_path(unsigned index, const char *name, char out_path[STEPPED
 void stepped_file_write(const char *path, const char *text);
 
 uint64_t stepped_now_ms(void);
+/* Before any node starts; by default the wall clock begins at the real time. */
+void stepped_wall_set(uint64_t unix_ms);
 void stepped_pass(uint64_t ms);
 #define STEPPED_UNTIL(condition)                                                                   \
     for (unsigned steps = 0; !(condition); steps++) {                                              \

@@ -1,0 +1,100 @@
+#include "tests/unit/client/model/model_device.h"
+
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+
+#include "base/assert.h"
+
+struct devices devices;
+const char *const user_names[USERS + 1] = {"ann", "ben", "cat", "guest"};
+
+static const uint8_t store_key[COLUMBA_KEY_BYTES] = {1};
+
+struct device *device_install(unsigned user, const char *name)
+{
+    char folder[PATH_MAX];
+    COLUMBA_ASSERT(devices.count < DEVICES_MAX);
+    struct device *device = &devices.all[devices.count];
+    *device = (struct device){.index = devices.count++, .user = user, .state = DEVICE_STRAY};
+    if (name != nullptr) {
+        snprintf(device->name, sizeof device->name, "%s", name);
+    } else {
+        snprintf(device->name, sizeof device->name, "phone%u", device->index);
+    }
+    snprintf(device->label, sizeof device->label, "%s%u", user_names[user], device->index);
+    snprintf(folder, sizeof folder, "%s/%s", devices.folder, device->label);
+    if (mkdir(folder, 0700) != 0) {
+        story_fail("cannot create %s", folder);
+    }
+    device_open(device);
+    return device;
+}
+
+void device_open(struct device *device)
+{
+    char path[PATH_MAX];
+    struct columba_error_info error;
+    const char *user = user_names[device->user];
+    COLUMBA_ASSERT(device->client == nullptr);
+    device->client = world_connect(user);
+    snprintf(path, sizeof path, "%s/%s/keys", devices.folder, device->label);
+    const struct columba_secure_new keys = {
+        .path = path, .user = user, .device = device->name, .store_key = store_key};
+    device->secure = columba_secure_open(device->client, &keys, &error);
+    if (device->secure != nullptr) {
+        snprintf(path, sizeof path, "%s/%s/store", devices.folder, device->label);
+        const struct columba_store_new store = {.path = path,
+                                                .user = user,
+                                                .device = device->name,
+                                                .secure = device->secure,
+                                                .store_key = store_key};
+        device->store = columba_store_open(device->client, &store, &error);
+    }
+    if (device->store == nullptr) {
+        story_fail("%s does not open: %s", device->label, error.text);
+    }
+    world_pass(200);
+}
+
+void device_close(struct device *device, enum device_state state)
+{
+    if (device->client != nullptr) {
+        columba_store_close(device->store);
+        columba_secure_close(device->secure);
+        world_disconnect(device->client);
+    }
+    device->store = nullptr;
+    device->secure = nullptr;
+    device->client = nullptr;
+    device->state = state;
+}
+
+struct columba_store_status device_status(const struct device *device)
+{
+    struct columba_store_status status = {};
+    columba_store_status_get(device->store, &status);
+    return status;
+}
+
+static void folder_replace(const struct device *device, const char *from, const char *to)
+{
+    char command[2 * PATH_MAX];
+    COLUMBA_ASSERT(device->client == nullptr);
+    snprintf(command, sizeof command, "cd '%s' && rm -rf %s%s && cp -r %s%s %s%s", devices.folder,
+             device->label, to, device->label, from, device->label, to);
+    if (system(command) != 0) {
+        story_fail("%s fails", command);
+    }
+}
+
+void device_copy_files(const struct device *device)
+{
+    folder_replace(device, "", ".copy");
+}
+
+void device_restore_files(const struct device *device)
+{
+    folder_replace(device, ".copy", "");
+}
