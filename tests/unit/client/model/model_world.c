@@ -31,7 +31,8 @@ static struct {
     struct columba_client *dispatching;
     struct random entropy;
     uint64_t begun_ms;
-    unsigned backups;
+    bool has_gaps;
+    unsigned starts; /* of the node */
     struct {
         struct columba_client *client;
         int socket;
@@ -271,26 +272,31 @@ void world_deliver_upload(void)
 
 /* ---- the node ---- */
 
+/* Each restored cluster backs up to a destination of its own. */
 static void node_start(void)
 {
+    stepped_configure(0, text_of("num_tokens: 4\nkeyspace: {replication_factor: 1}\n"
+                                 "memtable_size: 4MiB\nblock_cache_size: 4MiB\n"
+                                 "backup_directory: %s/backups%u\n",
+                                 stepped.directory, world.starts++));
+    only_node->config.engine = ENGINE_ROCKSDB;
+    only_node->config.sessions_max = 256;
+    if (world.has_gaps) {
+        only_node->config.log_retention_ms = SHORT_RETENTION_MS;
+    }
     if (stepped_start(0) != COLUMBA_OK) {
         story_fail("the node does not start: %s", only_node->problem);
     }
     world_pass(3 * SECOND_MS);
 }
 
-static void backup_run(const char *verb)
+void world_back_up(void)
 {
-    json_t *begun = report_of(0, text_of("backup %s %s b%u 0", verb,
-                                         only_node->config.backup_directory, ++world.backups));
+    json_t *begun =
+        report_of(0, text_of("backup make %s only 0", only_node->config.backup_directory));
     await(0, text_of("tasks show %s", json_string_value(json_object_get(begun, "task"))),
           "{'state': 'done'}");
     json_decref(begun);
-}
-
-void world_back_up(void)
-{
-    backup_run("make");
 }
 
 void world_restore(void)
@@ -305,7 +311,6 @@ void world_restore(void)
     }
     world_pass(5 * SECOND_MS);
     node_start();
-    backup_run("take-over");
 }
 
 void world_open(uint64_t seed, const char *folder, bool has_gaps)
@@ -324,15 +329,7 @@ void world_open(uint64_t seed, const char *folder, bool has_gaps)
     stepped.listed = 1;
     stepped.probe_ms = 1000;
     stepped.is_volatile = true; /* so that the node opens its own store, which a backup needs */
-    stepped_configure(0, text_of("num_tokens: 4\nkeyspace: {replication_factor: 1}\n"
-                                 "memtable_size: 4MiB\nblock_cache_size: 4MiB\n"
-                                 "backup_directory: %s/backups\n",
-                                 folder));
-    only_node->config.engine = ENGINE_ROCKSDB;
-    only_node->config.sessions_max = 256;
-    if (has_gaps) {
-        only_node->config.log_retention_ms = SHORT_RETENTION_MS;
-    }
+    world.has_gaps = has_gaps;
     node_start();
 }
 
@@ -341,8 +338,6 @@ void world_close(void)
     for (size_t i = 0; i < CLIENTS_MAX; i++) {
         COLUMBA_ASSERT(world.clients[i].client == nullptr);
     }
-    /* A restored node complains until it has taken over the backups. */
-    stepped.has_errors = logged(0, " ERROR ") == logged(0, " ERROR backup_failed");
     if (stepped_close(nullptr) != 0) {
         story_fail("the node has logged an error");
     }
