@@ -147,7 +147,7 @@ typedef void (*task_step)(struct device *device);
 struct task {
     struct list link;
     task_step begin;    /* what is to be done: message_send … */
-    task_step shut_out; /* in place of failing, where the user is no member any more; or NULL */
+    task_step shut_out; /* in place of failing, where the user is not a member; or NULL */
     struct id conversation_id;
     const char *conversation;  /* its name; message_read needs none */
     struct columba_id message; /* to send, or that came; or that is changed */
@@ -424,6 +424,7 @@ struct device {
     struct columba_id last_member;
     task_step listed;
     bool may_be_invited; /* since it was looked for a welcome */
+    bool lacks_package;  /* of a welcome that was found, as when a restore hands one out again */
     uint64_t doubted;    /* revision of a register whose commit no row was found for */
     task_step entered;
     task_step returned;
@@ -476,6 +477,8 @@ void task_release(struct device *device);
 struct task *device_task(struct device *device);
 void task_finish(struct device *device);
 void task_over(struct device *device, const struct columba_error_info *error);
+/* The nodes have rejected a request: the task ends, or goes on in its `shut_out`. */
+void task_rejected(struct device *device, const struct columba_error_info *error);
 __attribute__((format(printf, 3, 4))) void task_fail(struct device *device, enum columba_error code,
                                                      const char *format, ...);
 /* False: the task has failed, for the library of MLS says so. `doing` as in "adding". */

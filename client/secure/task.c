@@ -78,6 +78,7 @@ static void tasks_begin(struct device *device)
         device->is_over = false;
         device->is_lost = false;
         device->may_be_invited = false;
+        device->lacks_package = false;
         device->is_for_reading = false;
         task->begin(device);
     }
@@ -283,6 +284,18 @@ void device_ask_no_more(struct device *device)
     device->series.count = device->series.at + 1;
 }
 
+/* A conversation that a restore has lost must not end a task that goes through many. */
+void task_rejected(struct device *device, const struct columba_error_info *error)
+{
+    const bool is_shut_out = error->code == COLUMBA_ERROR_NOT_A_MEMBER ||
+                             error->code == COLUMBA_ERROR_UNKNOWN_CONVERSATION;
+    if (is_shut_out && device_task(device)->shut_out != NULL) {
+        device_task(device)->shut_out(device);
+    } else {
+        task_over(device, error);
+    }
+}
+
 void device_answer(struct device *device, const struct answer *answer)
 {
     COLUMBA_ASSERT(device->ask.type != ASK_NOTHING);
@@ -295,11 +308,8 @@ void device_answer(struct device *device, const struct answer *answer)
     bool is_sent_before = type == ASK_SEND && answer->error->code == COLUMBA_ERROR_ID_CONFLICT;
     if (answer->error->code == COLUMBA_ERROR_OK || is_sent_before || may_fail) {
         device->heard(device, answer);
-    } else if (answer->error->code == COLUMBA_ERROR_NOT_A_MEMBER &&
-               device_task(device)->shut_out != NULL) {
-        device_task(device)->shut_out(device);
     } else {
-        task_over(device, answer->error);
+        task_rejected(device, answer->error);
     }
     device->is_stepping = false;
     tasks_begin(device);

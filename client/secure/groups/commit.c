@@ -39,10 +39,8 @@ static void draft_claim_told(struct device *device, const struct answer *answer)
     } else if (error->outcome_unknown && !error->retryable && device->races < RACES_MAX) {
         device->races++;
         epoch_claim(device);
-    } else if (error->code == COLUMBA_ERROR_NOT_A_MEMBER && device_task(device)->shut_out != NULL) {
-        device_task(device)->shut_out(device);
     } else {
-        task_over(device, error);
+        task_rejected(device, error);
     }
 }
 

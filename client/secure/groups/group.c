@@ -54,6 +54,7 @@ static bool welcome_take(struct device *device, struct slice welcome)
     struct mls_group *joined = NULL;
     bool is_taken = false;
     bool is_bad = package == NULL && !device->is_over && welcome_is_rubbish(welcome);
+    device->lacks_package |= package == NULL && welcome.size > 0 && !is_bad;
     if (package != NULL) {
         enum mls_error error =
             mls_group_join(device->identity, &package, 1, welcome, NULL, &joined);

@@ -515,7 +515,7 @@ static void message_located(struct device *device)
 {
     if (device->is_lost || device->setback.is_astray) {
         group_return(device, message_returned);
-    } else if ((device->group == NULL && device->setback.was_seen) ||
+    } else if ((device->group == NULL && (device->setback.was_seen || device->lacks_package)) ||
                (!group_is_ours(device) && rollback_is_stale(device))) {
         device->may_be_invited = true; /* else the welcome is lost, or the keys of its package */
         group_return(device, message_returned);

@@ -136,6 +136,39 @@ static void a_group_that_cannot_be_given_back_is_made_anew(void **state)
     three_talk(false);
 }
 
+/* No commit of the new conversation was lost, so nobody leaves a mark there. */
+static void who_is_added_by_a_used_key_package_rejoins_without_sending(void **state)
+{
+    (void)state;
+    backed_up = entry_count;
+    world_conversation = "pond";
+    assert_string_equal(hear(bob, say(ann, "uses bob's first package")),
+                        "uses bob's first package");
+    restore();
+    world_conversation = "garden";
+    assert_string_not_equal(hear(bob, say(ann, "uses it again")), "uses it again");
+    assert_string_equal(hear(bob, say(ann, "bob is back")), "bob is back");
+}
+
+static void a_forgotten_conversation_keeps_no_new_device_out_of_the_others(void **state)
+{
+    (void)state;
+    world_conversation = "pond";
+    say(ann, "the nodes will forget this");
+    world_conversation = "garden";
+    three_talk(false);
+    struct device *laptop = published("ann", "laptop");
+    assert_string_equal(person_do(ann, people_link, "laptop", digits_of(laptop)).said, "");
+    struct doing first = {.task = {.kind = TEXT_MESSAGE}};
+    ann->updated = 0;
+    doing_begin(ann, &first, members_update);
+    world_refuse(ann, ERR_UNKNOWN_CONVERSATION);
+    assert_true(first.is_done && first.code == COLUMBA_ERROR_OK && first.task.has_more);
+    assert_string_equal(person_do(ann, members_update, "", NULL).said, "");
+    assert_string_equal(hear(bob, say(laptop, "from the laptop")), "from the laptop");
+    device_close(laptop);
+}
+
 static void a_welcome_is_taken_once(void **state)
 {
     (void)state;
@@ -152,6 +185,8 @@ int main(void)
         TEST(who_rejoins_can_agree_to_who_is_back),
         TEST(a_whole_group_is_given_back_also_to_who_had_not_joined),
         TEST(a_group_that_cannot_be_given_back_is_made_anew),
+        TEST(who_is_added_by_a_used_key_package_rejoins_without_sending),
+        TEST(a_forgotten_conversation_keeps_no_new_device_out_of_the_others),
         TEST(a_welcome_is_taken_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
