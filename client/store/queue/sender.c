@@ -1,6 +1,8 @@
 #include <stdio.h>
 
+#include "client/secure/device.h"
 #include "client/store/chat/chat.h"
+#include "client/store/follower.h"
 #include "client/store/internal.h"
 #include "client/store/queue/forgotten.h"
 #include "client/store/queue/queued_file.h"
@@ -369,6 +371,10 @@ static void sending_answered(struct columba_future *future, void *user)
     }
     sender->reuploaded = 0;
     waiting_note(sender, error.code);
+    /* An idle session would take many seconds to confirm that nothing is unread. */
+    if (store->follower.is_complete && strcmp(error.text, READ_FIRST_TEXT) == 0) {
+        follower_catch_up(store);
+    }
     if (forgotten_note(sender, &error)) {
         sender_go(sender);
         return;

@@ -97,6 +97,12 @@ static const char *refusal_text(enum resend_verdict verdict)
                                      : "the device that sent it is gone, or no longer has it";
 }
 
+static bool asker_is_us(const struct resender *resender)
+{
+    return slice_equal(slice_of(resender->round->place.asker, ROSTER_KEY_BYTES),
+                       mls_identity_signature_key(resender->retry.store->secure->device->identity));
+}
+
 static void row_removed(struct columba_future *future, void *user)
 {
     if (request_end(user, future)) {
@@ -170,7 +176,8 @@ static void request_judged(struct columba_future *future, void *user)
     }
     if (is_done && verdict == RESEND_NEEDS_APPROVAL) {
         approval_await(resender);
-    } else if (is_done && (verdict == RESEND_GONE || verdict == RESEND_TOO_OLD)) {
+    } else if (is_done && (verdict == RESEND_GONE || verdict == RESEND_TOO_OLD) &&
+               !asker_is_us(resender)) {
         notice_tell(resender, round->user,
                     "has a device that lacks a message of yours, which cannot be sent again,",
                     round->conversation, refusal_text(verdict));
@@ -310,8 +317,7 @@ static bool answer_begin(struct resender *resender, struct slice value)
     struct message_history_row row;
     struct content content;
     struct post post;
-    if (!slice_equal(slice_of(round->place.asker, ROSTER_KEY_BYTES),
-                     mls_identity_signature_key(store->secure->device->identity))) {
+    if (!asker_is_us(resender)) {
         return false;
     }
     database_begin(&store->database, DATABASE_READ);

@@ -1,0 +1,428 @@
+/*
+ * Who gets a message again, and who does not (docs/internals/design/resending.md). Each scene has a
+ * process and a node of its own. A modified client is a store whose tables the test has changed.
+ */
+#include <limits.h>
+#include <sqlite3.h>
+#include <sys/wait.h>
+
+#include "columba_secure.h"
+#include "columba_store.h"
+#include "tests/unit/client/model/model_world.h"
+#include "tests/unit/node/shell/stepped_cluster.h"
+#include "tests/unit/support/directory.h"
+
+constexpr uint64_t DAY_MS = UINT64_C(24) * 60 * MINUTE_MS;
+/* Less than the pause before a request is repeated, so a lost signal fails the scene. */
+constexpr uint64_t EXCHANGE_MS = 5 * SECOND_MS;
+
+struct phone {
+    const char *user;
+    const char *name;
+    struct columba_client *client;
+    struct columba_secure *secure;
+    struct columba_store *store;
+};
+
+static const char *folder;
+static struct phone ann = {.user = "ann", .name = "phone"};
+static struct phone ben = {.user = "ben", .name = "phone"};
+static struct phone cat = {.user = "cat", .name = "phone"};
+static struct phone other = {.name = "other"};
+
+static const char *path_of(const struct phone *phone, const char *file)
+{
+    static char path[PATH_MAX];
+    snprintf(path, sizeof path, "%s/%s-%s.%s", folder, phone->user, phone->name, file);
+    return path;
+}
+
+static void phone_open(struct phone *phone)
+{
+    phone->client = world_connect(phone->user);
+    const struct columba_secure_new keys = {
+        .path = path_of(phone, "keys"), .user = phone->user, .device = phone->name};
+    phone->secure = columba_secure_open(phone->client, &keys, nullptr);
+    const struct columba_store_new store = {
+        .path = path_of(phone, "store"), .user = phone->user, .secure = phone->secure};
+    phone->store = columba_store_open(phone->client, &store, nullptr);
+    assert_non_null(phone->store);
+    world_pass(2 * SECOND_MS);
+}
+
+static void phone_close(struct phone *phone)
+{
+    if (phone->client != nullptr) {
+        columba_store_close(phone->store);
+        columba_secure_close(phone->secure);
+        world_disconnect(phone->client);
+        phone->client = nullptr;
+    }
+}
+
+/* The keys stay, and have been used up. */
+static void store_lose(struct phone *phone)
+{
+    phone_close(phone);
+    assert_int_equal(unlink(path_of(phone, "store")), 0);
+    phone_open(phone);
+}
+
+static void other_reset(struct phone *lost)
+{
+    phone_close(lost);
+    other.user = lost->user;
+    phone_open(&other);
+    world_call("resetting", columba_secure_reset(other.secure, nullptr));
+}
+
+static void other_link(const struct phone *by)
+{
+    other.user = by->user;
+    phone_open(&other);
+    struct columba_future *own = columba_secure_person(other.secure, nullptr, nullptr);
+    assert_int_equal(world_await(own)->code, COLUMBA_ERROR_OK);
+    world_call("linking", columba_secure_link(by->secure, other.name,
+                                              columba_future_secure_person(own)->digits, nullptr));
+    columba_future_destroy(own);
+    world_pass(10 * SECOND_MS);
+}
+
+static void group_create(size_t member_count)
+{
+    static const char *const members[] = {"ann", "ben", "cat"};
+    const struct columba_conversation_new create = {
+        .name = "club", .by = "ann", .members = members, .member_count = member_count};
+    world_call("creating", columba_conversation_create(ann.client, &create, nullptr));
+    world_pass(SECOND_MS);
+}
+
+static void member_change(const char *user, bool adds)
+{
+    const struct columba_members_change change = {
+        .by = "ann", .conversation = "club", .members = &user, .member_count = 1};
+    world_call("changing the members",
+               (adds ? columba_secure_add : columba_secure_remove)(ann.secure, &change, nullptr));
+}
+
+static uint64_t say(const struct phone *phone, const char *text)
+{
+    uint64_t number;
+    const struct columba_message_send send = {
+        .to = "club", .body = text, .body_bytes = strlen(text)};
+    assert_int_equal(columba_store_send(phone->store, &send, &number), COLUMBA_ERROR_OK);
+    world_pass(2 * SECOND_MS);
+    return number;
+}
+
+static void edit(const struct phone *phone, uint64_t number, const char *text)
+{
+    assert_int_equal(columba_store_edit(phone->store, number, text, strlen(text)),
+                     COLUMBA_ERROR_OK);
+    world_pass(2 * SECOND_MS);
+}
+
+/* The beginnings of the texts, oldest first, after the chat has been open for a while. */
+static const char *shown(const struct phone *phone)
+{
+    static const char *const marks[] = {"", "(waiting)", "(failed)"};
+    static char text[400];
+    struct columba_list *list = columba_store_messages(phone->store, "club", 0);
+    size_t size = 0;
+    columba_list_update(list, nullptr);
+    world_pass(EXCHANGE_MS);
+    columba_list_update(list, nullptr);
+    text[0] = '\0';
+    for (size_t i = columba_list_count(list); i-- > 0;) {
+        const struct columba_stored_message *row = columba_list_message(list, i);
+        const char *body = row->message.problem != COLUMBA_ERROR_OK ? "?" : row->message.body;
+        size += (size_t)snprintf(text + size, sizeof text - size, "%.8s%s|",
+                                 row->message.is_deleted ? "deleted" : body, marks[row->resend]);
+    }
+    columba_list_destroy(list);
+    return text;
+}
+
+/* Takes all notices, and counts those that contain the words. */
+static unsigned notice_count(const struct phone *phone, const char *words)
+{
+    unsigned count = 0;
+    for (const struct columba_secure_notice *notice;
+         (notice = columba_secure_next_notice(phone->secure)) != nullptr;) {
+        count += strstr(notice->text, words) != nullptr;
+    }
+    return count;
+}
+
+static void store_modify(struct phone *phone, const char *sql)
+{
+    sqlite3 *database;
+    phone_close(phone);
+    assert_int_equal(sqlite3_open(path_of(phone, "store"), &database), SQLITE_OK);
+    assert_int_equal(sqlite3_exec(database, sql, nullptr, nullptr, nullptr), SQLITE_OK);
+    assert_true(sqlite3_changes(database) > 0);
+    assert_int_equal(sqlite3_close(database), SQLITE_OK);
+    phone_open(phone);
+}
+
+static void ask_for_everything(struct phone *phone)
+{
+    store_modify(phone, "UPDATE message SET incoming = 1;"
+                        "UPDATE wanted SET state = 0, due_ms = 0, secret = randomblob(32)");
+}
+
+static void days_pass(unsigned count)
+{
+    phone_close(&ann);
+    phone_close(&ben);
+    stepped.nodes[0].is_frozen = true;
+    stepped_pass(count * DAY_MS);
+    stepped.nodes[0].is_frozen = false;
+    world_pass(MINUTE_MS);
+}
+
+static void pair_begin(void)
+{
+    phone_open(&ann);
+    phone_open(&ben);
+    group_create(2);
+}
+
+/* ---- those who were readers ---- */
+
+static void a_reader_gets_the_last_edit_and_no_deleted_text(void)
+{
+    pair_begin();
+    edit(&ann, say(&ann, "pay 1111"), "pay 2222");
+    assert_int_equal(columba_store_delete(ann.store, say(&ann, "secret"), false), COLUMBA_ERROR_OK);
+    say(&ann, "thanks");
+    store_lose(&ben);
+    assert_string_equal(shown(&ben), "pay 2222|deleted|thanks|");
+    assert_int_equal(notice_count(&ann, "") + notice_count(&ben, ""), 0);
+}
+
+static void a_wrapped_edit_is_sent_again(void)
+{
+    pair_begin();
+    phone_open(&cat);
+    const uint64_t number = say(&ann, "pay 1111");
+    member_change("cat", true);
+    edit(&ann, number, "pay 2222");
+    store_lose(&ben);
+    assert_string_equal(shown(&ben), "pay 2222|");
+}
+
+static void the_longest_text_and_its_edit_take_two_answers(void)
+{
+    static char text[COLUMBA_SECURE_BODY_MAX_BYTES + 1];
+    pair_begin();
+    memset(text, 'a', sizeof text - 1);
+    const uint64_t number = say(&ann, text);
+    memset(text, 'b', sizeof text - 1);
+    edit(&ann, number, text);
+    store_lose(&ben);
+    assert_string_equal(shown(&ben), "bbbbbbbb|");
+}
+
+static void a_sender_answers_when_it_returns(void)
+{
+    pair_begin();
+    say(&ann, "hello");
+    phone_close(&ann);
+    store_lose(&ben);
+    assert_string_equal(shown(&ben), "?(waiting)|");
+    phone_close(&ben);
+    phone_open(&ann);
+    phone_close(&ann);
+    phone_open(&ben);
+    assert_string_equal(shown(&ben), "hello|");
+}
+
+static void a_first_device_gets_what_its_user_was_sent(void)
+{
+    phone_open(&ann);
+    phone_open(&ben);
+    group_create(3);
+    say(&ann, "welcome");
+    phone_open(&cat);
+    assert_string_equal(shown(&cat), "welcome|");
+}
+
+static void a_users_own_device_answers_too(void)
+{
+    pair_begin();
+    other_link(&ann);
+    say(&ann, "hello");
+    store_lose(&other);
+    assert_string_equal(shown(&other), "hello|");
+}
+
+static void a_late_upload_needs_no_request(void)
+{
+    static char text[UPLOAD_BYTES + 1];
+    pair_begin();
+    phone_open(&cat);
+    say(&ben, "first");
+    memset(text, 'x', sizeof text - 1);
+    world_delay_upload(ben.client);
+    say(&ben, text);
+    assert_true(world_has_delayed_upload());
+    for (unsigned i = 0; i < 10; i++) {
+        member_change("cat", i % 2 == 0);
+    }
+    phone_close(&ann);
+    world_pass(SECOND_MS);
+    world_deliver_upload();
+    world_pass(EXCHANGE_MS);
+    phone_close(&ben);
+    phone_open(&ann);
+    assert_string_equal(shown(&ann), "first|xxxxxxxx|");
+}
+
+/* ---- those who were not ---- */
+
+static void a_newcomer_gets_nothing_even_if_it_asks(void)
+{
+    pair_begin();
+    phone_open(&cat);
+    say(&ann, "before");
+    member_change("cat", true);
+    say(&ann, "after");
+    assert_string_equal(shown(&cat), "?|after|");
+    ask_for_everything(&cat);
+    assert_string_equal(shown(&cat), "?|after|");
+    assert_int_equal(notice_count(&ann, "approve"), 0);
+}
+
+static void a_member_who_returns_gets_nothing_from_between(void)
+{
+    pair_begin();
+    phone_open(&cat);
+    member_change("cat", true);
+    say(&ann, "first");
+    member_change("cat", false);
+    say(&ann, "between");
+    member_change("cat", true);
+    say(&ann, "last");
+    assert_string_equal(shown(&cat), "first|?|last|");
+    ask_for_everything(&cat);
+    assert_string_equal(shown(&cat), "first|?|last|");
+}
+
+static void a_device_that_was_linked_later_does_not_ask(void)
+{
+    pair_begin();
+    say(&ann, "before");
+    other_link(&ben);
+    assert_string_equal(shown(&other), "?|");
+    assert_int_equal(notice_count(&ann, "approve"), 0);
+}
+
+static void a_reset_needs_the_senders_approval(void)
+{
+    pair_begin();
+    say(&ann, "one");
+    say(&ann, "two");
+    assert_int_equal(columba_store_resend(ann.store, "ben"), COLUMBA_ERROR_NOT_FOUND);
+    other_reset(&ben);
+    world_pass(MINUTE_MS);
+    assert_string_equal(shown(&other), "?(waiting)|?(waiting)|");
+    world_pass(2 * MINUTE_MS);
+    assert_int_equal(notice_count(&ann, "only if you approve"), 1);
+    assert_int_equal(columba_store_resend(ann.store, "cat"), COLUMBA_ERROR_NOT_FOUND);
+    assert_string_equal(shown(&other), "?(waiting)|?(waiting)|");
+    assert_int_equal(columba_store_resend(ann.store, "ben"), COLUMBA_ERROR_OK);
+    assert_string_equal(shown(&other), "one|two|");
+}
+
+static void a_text_without_its_proof_is_not_shown(void)
+{
+    pair_begin();
+    say(&ann, "pay 1111");
+    store_modify(&ann, "UPDATE message SET row = CAST(replace(row, 'pay 1', 'pay 9') AS BLOB)");
+    assert_string_equal(shown(&ann), "pay 9111|");
+    store_lose(&ben);
+    assert_string_equal(shown(&ben), "?(waiting)|");
+}
+
+/* ---- both sides are told ---- */
+
+static void a_sender_that_has_lost_the_text_says_so(void)
+{
+    pair_begin();
+    say(&ann, "hello");
+    store_lose(&ann);
+    store_lose(&ben);
+    assert_string_equal(shown(&ben), "?(failed)|");
+    assert_int_equal(notice_count(&ben, "no longer has it"), 1);
+    assert_int_equal(notice_count(&ann, "cannot be sent again"), 1);
+}
+
+static void after_two_weeks_both_sides_give_up(void)
+{
+    pair_begin();
+    say(&ann, "hello");
+    phone_close(&ann);
+    store_lose(&ben);
+    assert_string_equal(shown(&ben), "?(waiting)|");
+    days_pass(15);
+    phone_open(&ben);
+    assert_string_equal(shown(&ben), "?(failed)|");
+    assert_int_equal(notice_count(&ben, "no device has answered"), 1);
+    phone_open(&ann);
+    assert_string_equal(shown(&ben), "?(failed)|");
+    assert_int_equal(notice_count(&ann, "over 14 days old"), 1);
+}
+
+static void scene_run(void **state)
+{
+    void (*const *scene)(void) = *state;
+    char *directory = directory_create();
+    int status = -1;
+    fflush(nullptr);
+    const pid_t child = fork();
+    if (child == 0) {
+        setenv("CMOCKA_TEST_ABORT", "1", 1);
+        folder = directory;
+        world_open(1, folder, false);
+        (*scene)();
+        struct phone *const phones[] = {&ann, &ben, &cat, &other};
+        for (size_t i = 0; i < sizeof phones / sizeof phones[0]; i++) {
+            phone_close(phones[i]);
+        }
+        world_close();
+        _Exit(EXIT_SUCCESS);
+    }
+    waitpid(child, &status, 0);
+    directory_destroy(directory);
+    assert_int_equal(status, 0);
+}
+
+#define SCENE(function)                                                                            \
+    {                                                                                              \
+        .name = #function, .test_func = scene_run, .initial_state = &(void (*)(void))              \
+        {                                                                                          \
+            function                                                                               \
+        }                                                                                          \
+    }
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        SCENE(a_reader_gets_the_last_edit_and_no_deleted_text),
+        SCENE(a_wrapped_edit_is_sent_again),
+        SCENE(the_longest_text_and_its_edit_take_two_answers),
+        SCENE(a_sender_answers_when_it_returns),
+        SCENE(a_first_device_gets_what_its_user_was_sent),
+        SCENE(a_users_own_device_answers_too),
+        SCENE(a_late_upload_needs_no_request),
+        SCENE(a_newcomer_gets_nothing_even_if_it_asks),
+        SCENE(a_member_who_returns_gets_nothing_from_between),
+        SCENE(a_device_that_was_linked_later_does_not_ask),
+        SCENE(a_reset_needs_the_senders_approval),
+        SCENE(a_text_without_its_proof_is_not_shown),
+        SCENE(a_sender_that_has_lost_the_text_says_so),
+        SCENE(after_two_weeks_both_sides_give_up),
+    };
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
+}
