@@ -236,7 +236,8 @@ bool sharing_is_private(const struct sharing_place *place, const struct id *user
     if (is_of_table(place, FILE_CHECKS_TABLE)) {
         return key_has_user(place, sizeof(uint64_t) + sizeof(struct file_id), user);
     }
-    return is_of_table(place, HIDINGS) && is_of_user(place, user);
+    return (is_of_table(place, HIDINGS) || is_of_table(place, SHARING_RESENDS)) &&
+           is_of_user(place, user);
 }
 
 enum sharing_writers sharing_writers_of(const struct sharing_place *place,

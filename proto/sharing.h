@@ -71,7 +71,8 @@ struct sharing_place {
 
 bool sharing_needs_name(const struct id *id);
 /* Rows that no other user writes: hidings, whose partition's key begins with the user's name, and
- * the user's rows in the tables of file_rows.h. Of those, users read only their own ledger. */
+ * the user's rows in the tables of file_rows.h. Of those, users read only their own ledger. Also
+ * the user's own mailbox, which they must be able to empty. */
 bool sharing_is_private(const struct sharing_place *place, const struct id *user);
 /* NONE too, if the id is not the name's. The conversation, of MEMBERS, is in the id's keyspace. */
 enum sharing_writers sharing_writers_of(const struct sharing_place *place,

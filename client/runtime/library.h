@@ -638,6 +638,8 @@ void secure_note_second_text(struct columba_secure *secure, const struct id *con
                              const struct id *message, struct slice sender);
 /* A problem for columba_secure_next_notice, unless the same one is waiting there. */
 void secure_notice_add(struct columba_secure *secure, const char *user, const char *text);
+/* Whether the key is in the user's own device list, as far as the file knows. True if it fails. */
+bool secure_lists_key(const struct columba_secure *secure, struct slice key);
 /* Whether the device has ever encrypted a text. */
 bool secure_has_sent(const struct columba_secure *secure);
 /* secure/own_text.c: a row of the history with its text and its edit opened, in the arena. False:

@@ -128,6 +128,22 @@ void secure_notice_add(struct columba_secure *secure, const char *user, const ch
     (void)database_end(&secure->device->database); /* the message's `resend` tells it too */
 }
 
+bool secure_lists_key(const struct columba_secure *secure, struct slice key)
+{
+    const struct slice user = slice_of_text(secure->device->user);
+    const struct roster_judge accepted = {.known_bytes = SIZE_MAX};
+    struct database *database = &secure->device->database;
+    struct roster own;
+    database_begin(database, DATABASE_READ);
+    sqlite3_stmt *row =
+        database_ask(database, "SELECT roster FROM users WHERE name = ?1", VALUES(of_bytes(user)));
+    const bool lists = database_row(database, row) &&
+                       roster_read(user, column_bytes(row, 0), &accepted, &own) == NULL &&
+                       roster_find_key(&own, key) != NULL;
+    database_enough(row);
+    return database_end(database) != COLUMBA_OK || lists;
+}
+
 bool secure_has_sent(const struct columba_secure *secure)
 {
     struct database *database = &secure->device->database;

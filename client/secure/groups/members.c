@@ -150,7 +150,8 @@ static void members_settled(struct device *device)
     if (!trail_guard(device) || (device->is_members_due && !has_left_out && !trail_unbar(device))) {
         return;
     }
-    if (!unvouched_clear(device) || !absent_report(device)) {
+    if (!unvouched_clear(device) || !absent_report(device) ||
+        (device->is_members_due && !readers_note_members(device, &device->members))) {
         return;
     }
     if (device->absent == NULL && !has_left_out && device->is_members_due) {
@@ -235,7 +236,7 @@ static void members_listed(struct device *device)
 {
     if (device->has_too_many) {
         task_fail(device, ERR_TOO_LARGE, TOO_MANY_FORMAT, GROUP_DEVICES_MAX);
-    } else if (readers_note_members(device, &device->members)) {
+    } else {
         members_compare(device, &device->members, members_claimed);
     }
 }

@@ -41,5 +41,9 @@ bool secure_own_row(struct columba_secure *secure, const struct id *conversation
     }
     out_row->edited =
         text_find(secure->device, conversation, &row->message, TEXT_EDIT, row->edited, arena, NULL);
+    if (out_row->edited.size > 0 && content_decode(row->edited, &sealed) == COLUMBA_OK) {
+        out_row->edit_proof =
+            file_own_proof(secure->device, conversation, &row->message, sealed.body, arena);
+    }
     return out_row->content.size > 0 && (row->edited.size == 0 || out_row->edited.size > 0);
 }

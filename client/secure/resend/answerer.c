@@ -8,6 +8,7 @@
  */
 #include "base/assert.h"
 #include "client/secure/device_lists/known.h"
+#include "client/secure/file.h"
 #include "client/secure/reports/proof.h"
 #include "client/secure/resend/errand.h"
 #include "client/secure/resend/readers.h"
@@ -50,14 +51,18 @@ static uint32_t answer_lifetime_s(const struct device *device, uint64_t expiry_m
                                               : 1;
 }
 
-/* An edit that does not fit beside its message is asked for afterwards. False: nothing fits. */
+/* An edit that does not fit beside its message is asked for afterwards. False: nothing fits, or the
+ * text would stay without its edit. */
 static bool copy_trim(const struct resend_request *request, struct resend_answer *answer)
 {
     struct message_history_row *row = &answer->row;
+    if (row->edited.size > 0 && row->edit_proof.size == 0) {
+        return false;
+    }
     if (request->has_text) {
         row->content.size = row->proof.size = 0;
     }
-    if (row->edit_proof.size == 0 || !resend_answer_fits(answer)) {
+    if (!resend_answer_fits(answer)) {
         row->edited.size = row->edit_proof.size = 0;
         row->edit_number = 0;
     }
@@ -98,7 +103,8 @@ static uint64_t sent_ms_of(const struct errand *errand)
 }
 
 /* The task may have failed. */
-static enum resend_verdict verdict_find(struct device *device, const struct roster_act *asker)
+static enum resend_verdict verdict_find(struct device *device, const struct roster *roster,
+                                        const struct roster_act *asker)
 {
     const struct errand *errand = errand_of(device);
     const struct slice user = slice_of_text(errand->request.user);
@@ -116,8 +122,14 @@ static enum resend_verdict verdict_find(struct device *device, const struct rost
     if (sent_ms + RESEND_WINDOW_MS < device->unix_ms) {
         return RESEND_TOO_OLD;
     }
-    const uint64_t number = errand->request.has_text ? sent.latest_number : sent.number;
-    return errand->is_approved || readers_have_device(device, user, asker, number, sent_ms)
+    /* Nobody reads of whom the other members' devices cannot know. */
+    if (!file_group(device) || device->group == nullptr ||
+        !group_has_user(device->group->mls, user) || readers_have_lost(device, asker->key) ||
+        device->is_over) {
+        return RESEND_NEEDS_ADMISSION;
+    }
+    return errand->is_approved ||
+                   readers_have_device(device, user, roster, asker, sent.number, sent_ms)
                ? RESEND_COPY
                : RESEND_NEEDS_APPROVAL;
 }
@@ -135,9 +147,9 @@ static void member_told(struct device *device, const struct answer *answer)
         request_remove(device);
         return;
     }
-    const enum resend_verdict verdict = verdict_find(device, asker);
+    const enum resend_verdict verdict = verdict_find(device, &known.roster, asker);
     if (!device->is_over) {
-        (verdict == RESEND_NEEDS_APPROVAL ? verdict_finish : answer_write)(device, verdict);
+        (verdict > RESEND_TOO_OLD ? verdict_finish : answer_write)(device, verdict);
     }
 }
 
@@ -157,8 +169,9 @@ static bool is_ours_to_answer(struct device *device)
         return false;
     }
     if (sent.number != 0) { /* the store gets a text's proof with its echo */
-        return sent.is_echoed && (!errand->is_stored || !errand->request.has_text ||
-                                  row->edit_number >= errand->request.edit_number);
+        return errand->is_stored
+                   ? !errand->request.has_text || row->edit_number >= errand->request.edit_number
+                   : sent.is_echoed;
     }
     const struct slice author = proof_key(row->proof);
     return errand->is_stored && known_read(device, slice_of_text(device->user), &own) &&

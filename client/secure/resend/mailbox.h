@@ -46,6 +46,7 @@ enum resend_verdict {
     /* These are not written. */
     RESEND_UNANSWERED,
     RESEND_NEEDS_APPROVAL,
+    RESEND_NEEDS_ADMISSION, /* the asker has yet to be added to the group */
 };
 
 struct resend_answer {

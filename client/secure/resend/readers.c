@@ -2,7 +2,6 @@
 
 #include "base/assert.h"
 #include "client/runtime/library.h"
-#include "client/secure/file.h"
 
 bool readers_note_members(struct device *device, const struct names *members)
 {
@@ -44,16 +43,14 @@ bool readers_sent_text(struct device *device, struct sent_text *out_text)
     const struct id message = id_in(&device_task(device)->message);
     *out_text = (struct sent_text){};
     database_begin(database, DATABASE_READ);
-    sqlite3_stmt *row = database_ask(
-        database,
-        "SELECT max(number) FILTER (WHERE kind = 0), max(number),"
-        " max(state) FILTER (WHERE kind = 0) FROM texts"
-        " WHERE conversation = ?1 AND message = ?2 AND number NOTNULL AND kind IN (0, ?3)",
-        VALUES(of_id(&device->conversation), of_id(&message), of_number(TEXT_EDIT)));
+    sqlite3_stmt *row =
+        database_ask(database,
+                     "SELECT number, state FROM texts WHERE conversation = ?1 AND message = ?2"
+                     " AND number NOTNULL AND kind = 0 ORDER BY state = 0, number",
+                     VALUES(of_id(&device->conversation), of_id(&message)));
     if (database_row(database, row)) {
         *out_text = (struct sent_text){.number = column_number(row, 0),
-                                       .latest_number = column_number(row, 1),
-                                       .is_echoed = column_number(row, 2) != 0};
+                                       .is_echoed = column_number(row, 1) != 0};
     }
     database_enough(row);
     return task_file_end(device);
@@ -81,32 +78,14 @@ static bool keys_have(struct slice keys, struct slice key)
     return false;
 }
 
-/* Inside a transaction. A restored cluster may list a device again whose unlinking this one knows
- * only as a commit. */
-static bool was_put_out(struct device *device, struct slice key)
-{
-    struct database *database = &device->database;
-    sqlite3_stmt *row = database_ask(
-        database, "SELECT is_barred, credential FROM removed WHERE conversation = ?1 AND key = ?2",
-        VALUES(of_id(&device->conversation), of_bytes(key)));
-    const bool is_out =
-        database_row(database, row) && (column_number(row, 0) != 0 || device->group == nullptr ||
-                                        !group_has(device->group->mls, column_bytes(row, 1), key));
-    database_enough(row);
-    return is_out;
-}
-
 /* Without former keys the list is as it was, or is the first that the user has had. A device that
  * the sender had not seen yet counts if a reader had linked it by then. That time is the linking
- * device's word, which could read the text itself. */
-bool readers_have_device(struct device *device, struct slice user, const struct roster_act *listed,
-                         uint64_t number, uint64_t sent_ms)
+ * device's word, which is good only while that device is listed. */
+bool readers_have_device(struct device *device, struct slice user, const struct roster *roster,
+                         const struct roster_act *listed, uint64_t number, uint64_t sent_ms)
 {
     struct database *database = &device->database;
     COLUMBA_ASSERT(number > 0);
-    if (!file_group(device)) {
-        return false;
-    }
     database_begin(database, DATABASE_READ);
     sqlite3_stmt *row = database_ask(
         database, "SELECT keys FROM former_keys WHERE user = ?1 AND until >= ?2 ORDER BY until",
@@ -114,11 +93,25 @@ bool readers_have_device(struct device *device, struct slice user, const struct 
     bool has = true;
     if (database_row(database, row)) {
         const struct slice keys = column_bytes(row, 0);
-        has =
-            keys_have(keys, listed->key) ||
-            (listed->kind == ROSTER_ADD && listed->at_ms <= sent_ms && keys_have(keys, listed->by));
+        has = keys_have(keys, listed->key) ||
+              (listed->kind == ROSTER_ADD && listed->at_ms <= sent_ms &&
+               keys_have(keys, listed->by) && roster_find_key(roster, listed->by) != nullptr);
     }
     database_enough(row);
-    has = has && !was_put_out(device, listed->key);
     return task_file_end(device) && has;
+}
+
+bool readers_have_lost(struct device *device, struct slice key)
+{
+    struct database *database = &device->database;
+    COLUMBA_ASSERT(device->group != nullptr);
+    database_begin(database, DATABASE_READ);
+    sqlite3_stmt *row = database_ask(
+        database, "SELECT is_barred, credential FROM removed WHERE conversation = ?1 AND key = ?2",
+        VALUES(of_id(&device->conversation), of_bytes(key)));
+    const bool is_out =
+        database_row(database, row) &&
+        (column_number(row, 0) != 0 || !group_has(device->group->mls, column_bytes(row, 1), key));
+    database_enough(row);
+    return task_file_end(device) && is_out;
 }

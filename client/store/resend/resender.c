@@ -16,6 +16,8 @@
 constexpr uint64_t ARCHIVE_WAIT_MS = 60000;
 constexpr uint64_t ARCHIVE_POLL_MS = 1000;
 constexpr uint32_t PAGE_ROWS = 64;
+/* Rounds that are repeated for a row that should soon succeed: about a minute. */
+constexpr uint32_t PATIENCE_ROUNDS = 8;
 
 /* One pass over the mailbox and the due requests. */
 struct resend_round {
@@ -110,17 +112,19 @@ static void row_removed(struct columba_future *future, void *user)
     }
 }
 
-static void row_remove(struct resender *resender)
+/* The row that was read last. Returns true, as a request is then in flight. */
+static bool row_remove(struct resender *resender)
 {
     const struct columba_store *store = resender->retry.store;
-    uint8_t key[MAILBOX_KEY_BYTES];
-    mail_place_write(&resender->round->place, key);
+    const struct resend_round *round = resender->round;
+    const struct columba_row *row = &columba_future_rows(round->page)->rows[round->next_row - 1];
     const struct columba_row_write write = {.table = SHARING_RESENDS,
                                             .partition = store->user,
                                             .partition_bytes = strlen(store->user),
-                                            .row = key,
-                                            .row_bytes = sizeof(key)};
+                                            .row = row->row,
+                                            .row_bytes = row->row_bytes};
     request_wait(resender, columba_row_delete(store->client, &write, nullptr), row_removed);
+    return true;
 }
 
 /* Inside a transaction: the row's message, in the scratch memory, and the conversation's name. */
@@ -176,6 +180,8 @@ static void request_judged(struct columba_future *future, void *user)
     }
     if (is_done && verdict == RESEND_NEEDS_APPROVAL) {
         approval_await(resender);
+    } else if (is_done && verdict == RESEND_NEEDS_ADMISSION) { /* admission.c is at it */
+        resender->round->has_failed |= resender->retry.failures < PATIENCE_ROUNDS;
     } else if (is_done && (verdict == RESEND_GONE || verdict == RESEND_TOO_OLD) &&
                !asker_is_us(resender)) {
         notice_tell(resender, round->user,
@@ -204,6 +210,19 @@ static enum approval approval_of(struct database *database, const struct resend_
     return is_held ? APPROVAL_AWAITED : APPROVAL_UNKNOWN;
 }
 
+/* A message that the store lacks may be known to another device of the user, or not have come yet.
+ * Anybody can write rows that never expire, so all others are removed. */
+static bool is_hopeless(const struct resender *resender)
+{
+    const struct columba_store *store = resender->retry.store;
+    const struct inbox *inbox = &store->inbox;
+    const uint64_t sent_ms = message_id_unix_ms(&resender->round->place.message);
+    const uint64_t span_ms = RESEND_WINDOW_MS + (RESEND_REQUEST_LIFETIME_S * 1000ULL);
+    const bool knows_all = inbox->reading == nullptr && !inbox->is_old && !inbox->has_cursor;
+    return (resender->round->conversation[0] == '\0' && knows_all) ||
+           sent_ms + span_ms < now_ms_of(store) || sent_ms > now_ms_of(store) + span_ms;
+}
+
 /* False: nothing is in flight for it. */
 static bool request_begin(struct resender *resender, struct slice value)
 {
@@ -213,7 +232,7 @@ static bool request_begin(struct resender *resender, struct slice value)
     struct message_history_row row;
     struct post post;
     if (!resend_request_read(store->secure->device, &round->place, value, &request)) {
-        return false;
+        return row_remove(resender);
     }
     memcpy(round->user, request.user, sizeof(round->user));
     database_begin(&store->database, DATABASE_READ);
@@ -221,15 +240,14 @@ static bool request_begin(struct resender *resender, struct slice value)
     const bool is_found = message_find(resender, &post, &row);
     const bool is_withdrawn = is_found && (row.is_deleted || post_is_over(store, &post) ||
                                            changes_removal(&store->database, post.number).deletes);
-    round->has_failed |= database_end(&store->database) != COLUMBA_OK;
-    if (store->database.error != COLUMBA_OK || round->conversation[0] == '\0') {
+    if (database_end(&store->database) != COLUMBA_OK) {
+        round->has_failed = true;
         return false;
     }
-    if (is_withdrawn) {
-        row_remove(resender);
-        return true;
+    if (is_withdrawn || (!is_found && is_hopeless(resender))) {
+        return row_remove(resender);
     }
-    if (approval == APPROVAL_AWAITED) {
+    if (approval == APPROVAL_AWAITED || round->conversation[0] == '\0') {
         return false;
     }
     const bool has_text =
@@ -256,7 +274,7 @@ static void answer_apply(struct resender *resender)
         return;
     }
     if (round->answer.verdict == RESEND_NOT_OWED) {
-        wanted_give_up(&store->database, post.number, WANTED_NOT_OWED);
+        wanted_give_up(&store->database, post.number, WANTED_FAILED); /* nothing is lost */
     } else if (round->answer.verdict != RESEND_COPY) {
         wanted_give_up(&store->database, post.number, WANTED_FAILED);
         notice_tell(resender, round->user, "cannot send a message again that this device lacks",
@@ -272,6 +290,9 @@ static void answer_apply(struct resender *resender)
                           copy.edit_number);
     } else {
         copy.message = place->message;
+        copy.pinned_by = stored.pinned_by;
+        copy.reply_count = stored.reply_count;
+        copy.reply_count_is_at_least = stored.reply_count_is_at_least;
         if (secure_allows_moderation(store->secure) && stored.lifetime_s > 0 &&
             (copy.lifetime_s == 0 || stored.lifetime_s < copy.lifetime_s)) {
             copy.lifetime_s = stored.lifetime_s;
@@ -305,7 +326,9 @@ static void answer_verified(struct columba_future *future, void *user)
         }
         markers_release(store);
     }
-    (is_done ? row_remove : row_next)(resender);
+    if (!is_done || !row_remove(resender)) {
+        row_next(resender);
+    }
 }
 
 /* False: nothing is in flight for it. */
@@ -318,7 +341,8 @@ static bool answer_begin(struct resender *resender, struct slice value)
     struct content content;
     struct post post;
     if (!asker_is_us(resender)) {
-        return false;
+        return !secure_lists_key(store->secure, slice_of(round->place.asker, ROSTER_KEY_BYTES)) &&
+               row_remove(resender);
     }
     database_begin(&store->database, DATABASE_READ);
     const bool is_wanted = message_find(resender, &post, &row) &&
@@ -340,11 +364,7 @@ static bool answer_begin(struct resender *resender, struct slice value)
         return true;
     }
     round->has_failed |= error != ERR_WRONG_KEY;
-    if (error == ERR_WRONG_KEY && round->conversation[0] != '\0') {
-        row_remove(resender);
-        return true;
-    }
-    return false;
+    return error == ERR_WRONG_KEY && row_remove(resender);
 }
 
 /* ---- the mailbox ---- */
@@ -394,14 +414,17 @@ static void row_next(struct resender *resender)
     }
     while (round->next_row < page->row_count) {
         const struct columba_row *row = &page->rows[round->next_row++];
-        if (mail_place_read(slice_of(row->row, row->row_bytes), &round->place) &&
-            (round->place.kind == MAIL_REQUEST ? request_begin : answer_begin)(
-                resender, column_of(row, MAILBOX_COLUMN))) {
+        const bool is_mail = mail_place_read(slice_of(row->row, row->row_bytes), &round->place);
+        if (is_mail ? (round->place.kind == MAIL_REQUEST ? request_begin : answer_begin)(
+                          resender, column_of(row, MAILBOX_COLUMN))
+                    : row_remove(resender)) {
             return;
         }
     }
     if (page->more) {
         page_ask(resender, page->next, page->next_bytes);
+    } else if (round->has_failed && resender->retry.failures < PATIENCE_ROUNDS) {
+        round_fail(resender); /* before a request is given up whose answer may be there */
     } else {
         batch_next(resender);
     }

@@ -290,7 +290,7 @@ static void a_newcomer_gets_nothing_even_if_it_asks(void)
     say(&ann, "after");
     assert_string_equal(shown(&cat), "?|after|");
     ask_for_everything(&cat);
-    assert_string_equal(shown(&cat), "?|after|");
+    assert_string_equal(shown(&cat), "?(failed)|after|");
     assert_int_equal(notice_count(&ann, "approve"), 0);
 }
 
@@ -306,7 +306,7 @@ static void a_member_who_returns_gets_nothing_from_between(void)
     say(&ann, "last");
     assert_string_equal(shown(&cat), "first|?|last|");
     ask_for_everything(&cat);
-    assert_string_equal(shown(&cat), "first|?|last|");
+    assert_string_equal(shown(&cat), "first|?(failed)|last|");
 }
 
 static void a_device_that_was_linked_later_does_not_ask(void)
@@ -343,6 +343,49 @@ static void a_text_without_its_proof_is_not_shown(void)
     assert_string_equal(shown(&ann), "pay 9111|");
     store_lose(&ben);
     assert_string_equal(shown(&ben), "?(waiting)|");
+}
+
+static size_t mail_count(const struct phone *phone)
+{
+    const struct columba_row_range range = {
+        .table = "mls resends", .partition = phone->user, .partition_bytes = strlen(phone->user)};
+    struct columba_future *page = columba_row_scan(phone->client, &range, nullptr);
+    assert_int_equal(world_await(page)->code, COLUMBA_ERROR_OK);
+    const size_t count = columba_future_rows(page)->row_count;
+    columba_future_destroy(page);
+    return count;
+}
+
+static void a_mailbox_is_private_and_a_strangers_rows_are_removed(void)
+{
+    uint8_t key[65] = {};
+    pair_begin();
+    say(&ann, "hello");
+    phone_open(&cat);
+    const struct columba_conversation_new den = {.name = "den", .by = "cat"};
+    const struct columba_id id = columba_conversation_id("den");
+    const struct columba_row_column column = {.name = "value", .value = "junk", .value_bytes = 4};
+    const struct columba_row_write write = {.table = "mls resends",
+                                            .partition = "ann",
+                                            .partition_bytes = 3,
+                                            .row = key,
+                                            .row_bytes = sizeof key,
+                                            .columns = &column,
+                                            .column_count = 1};
+    world_call("creating", columba_conversation_create(cat.client, &den, nullptr));
+    memcpy(key, id.bytes, sizeof id.bytes);
+    for (key[64] = 0; key[64] < 3; key[64]++) {
+        world_call("writing", columba_row_put(cat.client, &write, nullptr));
+    }
+    const struct columba_row_range range = {
+        .table = "mls resends", .partition = "ann", .partition_bytes = 3};
+    struct columba_future *page = columba_row_scan(cat.client, &range, nullptr);
+    assert_int_equal(world_await(page)->code, COLUMBA_ERROR_FORBIDDEN);
+    columba_future_destroy(page);
+    assert_int_equal(mail_count(&ann), 3);
+    phone_close(&ann);
+    phone_open(&ann);
+    assert_int_equal(mail_count(&ann), 0);
 }
 
 /* ---- both sides are told ---- */
@@ -421,6 +464,7 @@ int main(void)
         SCENE(a_device_that_was_linked_later_does_not_ask),
         SCENE(a_reset_needs_the_senders_approval),
         SCENE(a_text_without_its_proof_is_not_shown),
+        SCENE(a_mailbox_is_private_and_a_strangers_rows_are_removed),
         SCENE(a_sender_that_has_lost_the_text_says_so),
         SCENE(after_two_weeks_both_sides_give_up),
     };
