@@ -485,7 +485,8 @@ static bool events_keep(struct columba_future *future, const struct message_sync
     }
     for (uint32_t i = 0; i < answer->event_count; i++) {
         const struct message_sync_event *event = &answer->events[i];
-        const bool is_mail = event->kind == HAPPENED_TYPING && !id_is_zero(&event->message);
+        const bool is_mail =
+            event->kind == HAPPENED_TYPING && id_equal(&event->message, &page->session->user);
         if (!is_repeated(page, event) && (!is_mail || page->session->hears_mail)) {
             item_make(future, event, &page->items[page->count++]);
         }

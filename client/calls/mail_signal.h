@@ -1,5 +1,5 @@
 /* The signal that a user's mailbox of resends has news (client/secure/resend/mailbox.h). It travels
- * as a typing event with a message id, so nodes and devices of 0.6.0 take it for typing. */
+ * as a typing event with the user's id in place of a message's, so 0.6.0 takes it for typing. */
 #ifndef COLUMBA_CLIENT_CALLS_MAIL_SIGNAL_H
 #define COLUMBA_CLIENT_CALLS_MAIL_SIGNAL_H
 

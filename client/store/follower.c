@@ -200,7 +200,7 @@ static void event_keep(struct columba_store *store, const struct columba_future 
     case COLUMBA_SESSION_OFFLINE:
         return;
     case COLUMBA_SESSION_TYPING:
-        if (!id_is_zero(&message)) { /* client/calls/mail_signal.h */
+        if (id_equal(&message, &store->user_id)) { /* client/calls/mail_signal.h */
             resender_note_mail(store);
         } else if (!blocked_has(database, event->by)) {
             typing_heard(store, &conversation, event->by, true);

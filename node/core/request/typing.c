@@ -26,9 +26,11 @@ struct typing {
 static struct fanout_order order_of(const struct op *op)
 {
     const struct typing *typing = op->request;
+    struct id addressee = typing->addressee;
+    id_keyspace_set(&addressee, 0); /* as clients know it */
     return (struct fanout_order){.kind = HAPPENED_TYPING,
                                  .conversation = typing->conversation,
-                                 .message = typing->addressee,
+                                 .message = addressee,
                                  .sender = typing->user,
                                  .from = typing->name,
                                  .membership_version = op->admission->membership_version};
