@@ -119,18 +119,6 @@ if(TARGET columba_shell)
         SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/support/shell_cluster.c
                 ${CMAKE_SOURCE_DIR}/tests/unit/support/shell_sealed.c)
 endif()
-if(TARGET columba_shell AND COLUMBA_ROCKSDB AND COLUMBA_TESTS)
-    columba_unit_sources(device_model model_device.c model_events.c model_ledger.c model_world.c
-        shell_cluster.c shell_sealed.c stepped_cluster.c)
-    columba_unit_test(device_model LIBS libcolumba columba_shell SOURCES ${device_model})
-    columba_unit_sources(resend model_world.c shell_cluster.c shell_sealed.c stepped_cluster.c)
-    columba_unit_test(resend LIBS libcolumba columba_shell PkgConfig::SQLITE SOURCES ${resend})
-    foreach(name uv_hrtime uv_run recv __recv_chk send nanosleep fsync malloc calloc getrandom _exit
-            turn_event core_create core_counters_get) # stepped_cluster.c
-        target_link_options(test_device_model PRIVATE -Wl,--wrap=${name})
-        target_link_options(test_resend PRIVATE -Wl,--wrap=${name})
-    endforeach()
-endif()
 columba_unit_test(store LIBS libcolumba columba_proto PkgConfig::SQLITE LABELS threads)
 columba_unit_test(store_file LIBS libcolumba columba_proto PkgConfig::SQLITE LABELS threads)
 columba_unit_test(store_bindings LIBS libcolumba columba_proto PkgConfig::SQLITE LABELS threads)

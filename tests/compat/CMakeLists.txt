@@ -26,6 +26,7 @@ columba_compat_test(upgrade ../cluster/operations/upgrade)
 if(CMAKE_BUILD_TYPE STREQUAL Debug OR NOT CMAKE_C_COMPILER_ID STREQUAL GNU)
     return()
 endif()
+columba_compat_test(device_model device_model)
 columba_compat_test(examples manual_examples)
 columba_compat_test(reference manual_reference)
 

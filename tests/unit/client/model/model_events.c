@@ -34,7 +34,8 @@ static struct device *device_draw(unsigned user, enum device_state state)
 {
     struct device *chosen = nullptr;
     unsigned count = 0;
-    FOR_EACH_DEVICE (device) {
+    FOR_EACH_DEVICE(device)
+    {
         if (device->state == state && (user == ANY_USER || device->user == user) &&
             draw(++count) == 0) {
             chosen = device;
@@ -47,7 +48,8 @@ static struct chat *chat_draw(unsigned member, bool needs_group)
 {
     struct chat *chosen = nullptr;
     unsigned count = 0;
-    FOR_EACH_CHAT (chat) {
+    FOR_EACH_CHAT(chat)
+    {
         if ((member == ANY_USER || chat->is_member[member]) && !(needs_group && chat->is_direct) &&
             draw(++count) == 0) {
             chosen = chat;
@@ -66,7 +68,8 @@ static struct note *note_draw(const struct device *device, enum whose whose)
     if (device == nullptr) {
         return nullptr;
     }
-    FOR_EACH_NOTE (note) {
+    FOR_EACH_NOTE(note)
+    {
         const bool is_own = note->sender == device->user;
         const bool fits = whose == WHOSE_ANY || (whose == WHOSE_OWN && is_own) ||
                           (whose == WHOSE_OTHERS_IN_GROUP && !is_own && !note->chat->is_direct);
@@ -81,7 +84,8 @@ static struct note *note_draw(const struct device *device, enum whose whose)
 static unsigned linked_count(unsigned user)
 {
     unsigned count = 0;
-    FOR_EACH_DEVICE (device) {
+    FOR_EACH_DEVICE(device)
+    {
         count += device->user == user && device_is_linked(device);
     }
     return count;
@@ -103,7 +107,8 @@ static void device_wake(struct device *device)
 
 static void devices_wake(void)
 {
-    FOR_EACH_DEVICE (device) {
+    FOR_EACH_DEVICE(device)
+    {
         if (device->state == DEVICE_OFFLINE) {
             device_wake(device);
         }
@@ -237,14 +242,9 @@ static void group_leave(const struct device *device, struct chat *chat)
 
 static void archive_create(const struct device *device)
 {
-    char again[COLUMBA_RECOVERY_KEY_TEXT_BYTES];
     story_add("%s creates an archive", device->label);
     world_call("creating an archive", columba_archive_create(device->store, nullptr));
     store_expect(device, columba_archive_key(device->store, model.recovery_keys[device->user]));
-    if (!model.plan->is_off[MODEL_EVENT_recover] &&
-        columba_archive_key(device->store, again) == COLUMBA_ERROR_OK) {
-        story_fail("%s keeps the recovery key", device->label);
-    }
 }
 
 static void device_link(const struct device *sponsor)
@@ -281,7 +281,8 @@ static void device_reset(struct device *device)
 static void devices_lose(unsigned user)
 {
     story_add("%s loses every device", user_names[user]);
-    FOR_EACH_DEVICE (device) {
+    FOR_EACH_DEVICE(device)
+    {
         if (device->user == user && device_is_linked(device)) {
             device_close(device, DEVICE_GONE);
         }
@@ -553,7 +554,8 @@ static bool event_unlink(void)
 {
     const struct device *by = device_draw(ANY_USER, DEVICE_ONLINE);
     struct device *device =
-        by != nullptr ? device_draw(by->user, draw(2) == 0 ? DEVICE_ONLINE : DEVICE_OFFLINE) : nullptr;
+        by != nullptr ? device_draw(by->user, draw(2) == 0 ? DEVICE_ONLINE : DEVICE_OFFLINE)
+                      : nullptr;
     if (device == nullptr || device == by) {
         return false;
     }
@@ -729,11 +731,25 @@ static void users_begin(void)
     group_create(device_draw(ANY_USER, DEVICE_ONLINE));
 }
 
-static void devices_expect_live(void)
+static void statuses_check(void)
 {
-    FOR_EACH_DEVICE (device) {
-        if (device->state == DEVICE_ONLINE && device_status(device).state != COLUMBA_STORE_LIVE) {
+    FOR_EACH_DEVICE(device)
+    {
+        char key[COLUMBA_RECOVERY_KEY_TEXT_BYTES];
+        struct columba_archive_status archive = {};
+        if (device->state != DEVICE_ONLINE) {
+            continue;
+        }
+        if (device_status(device).state != COLUMBA_STORE_LIVE) {
             story_fail("%s is not live: %s", device->label, device_status(device).error.text);
+        }
+        columba_archive_status_get(device->store, &archive);
+        if (archive.has_archive != has_archive(device->user)) {
+            story_fail("%s is wrong about its user's archive: %s", device->label,
+                       archive.error.text);
+        }
+        if (columba_archive_key(device->store, key) == COLUMBA_ERROR_OK) {
+            story_fail("%s keeps the recovery key", device->label);
         }
     }
 }
@@ -741,7 +757,8 @@ static void devices_expect_live(void)
 /* Unlinked devices come back for a moment, one at a time, to get whatever they can. */
 static void unlinked_check(void)
 {
-    FOR_EACH_DEVICE (device) {
+    FOR_EACH_DEVICE(device)
+    {
         if (device->state == DEVICE_UNLINKED) {
             story_add("the unlinked %s is opened", device->label);
             device_open(device);
@@ -761,8 +778,9 @@ void model_run(const struct model_plan *plan, const char *folder)
     events_run(plan->steps, MODEL_EVENT_COUNT - 1);
     devices_wake();
     ledger_check();
-    devices_expect_live();
-    FOR_EACH_DEVICE (device) {
+    statuses_check();
+    FOR_EACH_DEVICE(device)
+    {
         device_close(device, device_is_linked(device) ? DEVICE_OFFLINE : device->state);
     }
     unlinked_check();

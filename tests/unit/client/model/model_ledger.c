@@ -73,7 +73,8 @@ uint64_t note_number(const struct note *note, const struct device *device)
 static void debt_cancel(struct note *note, unsigned user)
 {
     note->users[user].owed = 0;
-    FOR_EACH_DEVICE (device) {
+    FOR_EACH_DEVICE(device)
+    {
         if (device->user == user) {
             note->devices[device->index].owed = 0;
         }
@@ -84,7 +85,8 @@ static void debt_cancel(struct note *note, unsigned user)
 static void debt_freeze(struct note *note, unsigned user)
 {
     note->users[user].owed = 0;
-    FOR_EACH_DEVICE (device) {
+    FOR_EACH_DEVICE(device)
+    {
         struct note_holder *holder = &note->devices[device->index];
         if (device->user != user) {
             continue;
@@ -108,11 +110,13 @@ static void version_add(struct note *note, const struct device *author)
         if (note->chat->is_member[user] && (is_first || reader->readable != 0)) {
             reader->readable |= (uint16_t)(1U << note->version);
         }
+        reader->needs_author |= ledger.was_restored[user];
         if (reader->follows && (is_first || reader->owed > 0)) {
             reader->owed = note->version;
         }
     }
-    FOR_EACH_DEVICE (device) {
+    FOR_EACH_DEVICE(device)
+    {
         struct note_holder *holder = &note->devices[device->index];
         if (device_is_linked(device) && note->users[device->user].follows &&
             (is_first || holder->owed > 0)) {
@@ -162,7 +166,8 @@ void ledger_leave(struct chat *chat, unsigned user)
 {
     chat->is_member[user] = false;
     chat->left_ms[user] = world_now_ms();
-    FOR_EACH_NOTE (note) {
+    FOR_EACH_NOTE(note)
+    {
         if (note->chat == chat) {
             note->users[user].follows = false;
             debt_freeze(note, user);
@@ -172,7 +177,8 @@ void ledger_leave(struct chat *chat, unsigned user)
 
 void ledger_lose_keys(unsigned user, uint64_t since_ms)
 {
-    FOR_EACH_NOTE (note) {
+    FOR_EACH_NOTE(note)
+    {
         note->users[user].needs_author |= note->changed_ms >= since_ms;
     }
 }
@@ -181,14 +187,16 @@ void ledger_lose_keys(unsigned user, uint64_t since_ms)
 
 void ledger_inherit(const struct device *device)
 {
-    FOR_EACH_NOTE (note) {
+    FOR_EACH_NOTE(note)
+    {
         note->devices[device->index].owed = note->users[device->user].owed;
     }
 }
 
 void ledger_begin_again(const struct device *device, uint64_t lost_ms)
 {
-    FOR_EACH_NOTE (note) {
+    FOR_EACH_NOTE(note)
+    {
         if (note->sent_ms < lost_ms) {
             note->users[device->user].owed = 0;
         }
@@ -199,7 +207,8 @@ void ledger_begin_again(const struct device *device, uint64_t lost_ms)
 
 void ledger_restore_device(const struct device *device, uint64_t copied_ms, bool has_archive)
 {
-    FOR_EACH_NOTE (note) {
+    FOR_EACH_NOTE(note)
+    {
         struct note_holder *holder = &note->devices[device->index];
         bool was_author = false;
         for (unsigned version = 1; version <= note->version; version++) {
@@ -213,11 +222,16 @@ void ledger_restore_device(const struct device *device, uint64_t copied_ms, bool
         }
     }
     ledger_lose_keys(device->user, copied_ms);
+    ledger.was_restored[device->user] = true;
 }
 
 void ledger_restore_cluster(uint64_t backup_ms)
 {
-    FOR_EACH_NOTE (note) {
+    for (unsigned user = 0; user < USERS; user++) {
+        ledger.was_restored[user] = true;
+    }
+    FOR_EACH_NOTE(note)
+    {
         if (note->changed_ms < backup_ms) {
             continue;
         }
@@ -288,7 +302,8 @@ static unsigned device_compare(const struct device *device, bool is_listed, bool
     for (unsigned i = 0; is_listed && i < ledger.chat_count; i++) {
         list_read(lists[device->index][i], sightings);
     }
-    FOR_EACH_NOTE (note) {
+    FOR_EACH_NOTE(note)
+    {
         const char *fault = fault_of(note, device, sightings[note->index], is_listed);
         faults += fault != nullptr;
         if (fault != nullptr && prints) {
@@ -305,7 +320,8 @@ static unsigned device_compare(const struct device *device, bool is_listed, bool
 static unsigned devices_compare(bool is_listed, bool prints)
 {
     unsigned faults = 0;
-    FOR_EACH_DEVICE (device) {
+    FOR_EACH_DEVICE(device)
+    {
         faults += device->store != nullptr ? device_compare(device, is_listed, prints) : 0;
     }
     return faults;
@@ -328,7 +344,8 @@ void ledger_check(void)
 {
     agreement_await(false);
     story_add("every device shows every conversation");
-    FOR_EACH_DEVICE (device) {
+    FOR_EACH_DEVICE(device)
+    {
         for (unsigned i = 0; device->store != nullptr && i < ledger.chat_count; i++) {
             lists[device->index][i] =
                 columba_store_messages(device->store, ledger.chats[i].name, NOTES_MAX);
@@ -337,7 +354,8 @@ void ledger_check(void)
     }
     agreement_await(true);
     agreement_await(false); /* the lists have fetched more */
-    FOR_EACH_DEVICE (device) {
+    FOR_EACH_DEVICE(device)
+    {
         for (unsigned i = 0; i < ledger.chat_count; i++) {
             columba_list_destroy(lists[device->index][i]);
             lists[device->index][i] = nullptr;

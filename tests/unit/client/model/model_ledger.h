@@ -9,7 +9,8 @@
  *   1. Without an archive, a new device has no history, and a restored one lacks what it sent.
  *   2. A user who leaves keeps what their devices have, and learns nothing more.
  *   3. A restored cluster cannot deliver what it has lost.
- *   4. A device that never had a text's key needs the device that wrote the text.
+ *   4. A device that lacks a text's key needs the device that wrote the text. Keys can be lacking
+ *      only after a late upload, a reinstallation or a restore.
  */
 #ifndef COLUMBA_TESTS_UNIT_MODEL_LEDGER_H
 #define COLUMBA_TESTS_UNIT_MODEL_LEDGER_H
@@ -59,6 +60,8 @@ struct ledger {
     unsigned chat_count;
     struct note notes[NOTES_MAX];
     unsigned note_count;
+    /* After a restore, a device can be added to a group with keys that it does not have. */
+    bool was_restored[USERS];
 };
 extern struct ledger ledger;
 

@@ -2,7 +2,7 @@
  * Real devices go through a seeded random story (model_events.h), and must then show exactly what
  * their users may read (model_ledger.h). Each seed runs in a process of its own.
  *
- * Only public calls of the shared library are used, so LD_LIBRARY_PATH can select an earlier release.
+ * Devices use only public calls, so tests/compat/device_model can link the last release instead.
  */
 #include <getopt.h>
 #include <inttypes.h>
@@ -22,7 +22,8 @@ struct run {
 static int usage_print(const char *program)
 {
     fprintf(stderr,
-            "usage: %s [--seed FIRST] [--seeds COUNT] [--steps COUNT] [--story] [--without EVENT]…\n"
+            "usage: %s [--seed FIRST] [--seeds COUNT] [--steps COUNT] [--story]\n"
+            "       [--only EVENT]… [--without EVENT]…\n"
             "events:",
             program);
     for (unsigned kind = 0; kind < MODEL_EVENT_COUNT; kind++) {
@@ -32,11 +33,11 @@ static int usage_print(const char *program)
     return EXIT_USAGE;
 }
 
-static bool event_switch_off(struct model_plan *plan, const char *name)
+static bool event_mark(bool marks[MODEL_EVENT_COUNT], const char *name)
 {
     for (unsigned kind = 0; kind < MODEL_EVENT_COUNT; kind++) {
         if (strcmp(name, model_event_names[kind]) == 0) {
-            plan->is_off[kind] = true;
+            marks[kind] = true;
             return true;
         }
     }
@@ -56,16 +57,24 @@ static bool arguments_parse(int count, char **words, struct run *run)
                                             {"seeds", required_argument, nullptr, 'n'},
                                             {"steps", required_argument, nullptr, 's'},
                                             {"without", required_argument, nullptr, 'w'},
+                                            {"only", required_argument, nullptr, 'o'},
                                             {"story", no_argument, nullptr, 'p'},
                                             {}};
     uint64_t steps = run->plan.steps;
+    bool is_chosen[MODEL_EVENT_COUNT] = {};
+    bool has_choice = false;
     bool is_valid = true;
     for (int key; is_valid && (key = getopt_long(count, words, "", options, nullptr)) != -1;) {
         run->prints_all |= key == 'p';
-        is_valid = key == 'p' || (key == 'w' && event_switch_off(&run->plan, optarg)) ||
+        has_choice |= key == 'o';
+        is_valid = key == 'p' || (key == 'w' && event_mark(run->plan.is_off, optarg)) ||
+                   (key == 'o' && event_mark(is_chosen, optarg)) ||
                    (key == 'f' && number_parse(optarg, UINT32_MAX, &run->plan.seed)) ||
                    (key == 'n' && number_parse(optarg, UINT32_MAX, &run->seed_count)) ||
                    (key == 's' && number_parse(optarg, MODEL_STEPS_MAX, &steps));
+    }
+    for (unsigned kind = 0; has_choice && kind < MODEL_EVENT_COUNT; kind++) {
+        run->plan.is_off[kind] |= !is_chosen[kind];
     }
     run->plan.steps = (unsigned)steps;
     return is_valid && optind == count;
