@@ -569,6 +569,11 @@ static bool event_replace(void)
     if (old == nullptr) {
         return false;
     }
+    /* Its last act, which devices that are offline check only after it has gone. */
+    struct note *note = note_draw(old, WHOSE_OWN);
+    if (note != nullptr && !model.plan->is_off[MODEL_EVENT_delete] && draw(2) == 0) {
+        note_delete(old, note, false);
+    }
     device_link(old);
     const struct device *fresh = &devices.all[devices.count - 1];
     world_pass(draw(2) == 0 ? SECOND_MS : ARCHIVE_DELAY_MS);
