@@ -78,6 +78,15 @@ struct columba_store_status device_status(const struct device *device)
     return status;
 }
 
+bool device_approve([[maybe_unused]] const struct device *device, [[maybe_unused]] unsigned user)
+{
+#if COLUMBA_VERSION_MAJOR == 0 && COLUMBA_VERSION_MINOR < 7 /* tests/compat/device_model */
+    return false;
+#else
+    return columba_store_resend(device->store, user_names[user]) == COLUMBA_ERROR_OK;
+#endif
+}
+
 static void folder_replace(const struct device *device, const char *from, const char *to)
 {
     char command[2 * PATH_MAX];

@@ -53,6 +53,8 @@ struct device *device_install(unsigned user, const char *name);
 void device_open(struct device *device);
 void device_close(struct device *device, enum device_state state);
 struct columba_store_status device_status(const struct device *device);
+/* Lets the user's new devices have what this one sent. False: none has asked. */
+bool device_approve(const struct device *device, unsigned user);
 
 /* Of a closed device, as a phone's own backup does. */
 void device_copy_files(const struct device *device);

@@ -641,6 +641,7 @@ static bool event_recover(void)
     events_run(draw(2), MODEL_EVENT_commits);
     device_reset(device);
     ledger_inherit(device);
+    ledger.has_reset[user] = true;
     world_call("syncing the archive", columba_archive_sync(device->store, nullptr));
     return true;
 }

@@ -11,6 +11,7 @@
 constexpr uint64_t PATIENCE_MS = 11 * MINUTE_MS;
 
 struct ledger ledger;
+static bool has_approved;
 
 /* ---- what a device has ---- */
 
@@ -150,6 +151,7 @@ void ledger_hide(struct note *note, unsigned user)
 {
     debt_cancel(note, user);
     note->users[user].must_forget = true;
+    note->has_lost_author |= user == note->sender;
 }
 
 void ledger_delete(struct note *note)
@@ -170,6 +172,7 @@ void ledger_leave(struct chat *chat, unsigned user)
     {
         if (note->chat == chat) {
             note->users[user].follows = false;
+            note->has_lost_author |= user == note->sender;
             debt_freeze(note, user);
         }
     }
@@ -197,12 +200,14 @@ void ledger_begin_again(const struct device *device, uint64_t lost_ms)
 {
     FOR_EACH_NOTE(note)
     {
+        note->devices[device->index].withheld = note->version;
         if (note->sent_ms < lost_ms) {
             note->users[device->user].owed = 0;
         }
     }
     ledger_inherit(device);
     ledger_lose_keys(device->user, lost_ms);
+    ledger.has_reset[device->user] = true;
 }
 
 void ledger_restore_device(const struct device *device, uint64_t copied_ms, bool has_archive)
@@ -270,6 +275,9 @@ static const char *fault_of(const struct note *note, const struct device *device
     if (is_linked && (reader->must_forget || holder->must_forget)) {
         return "keeps the deleted";
     }
+    if (seen.version <= holder->withheld && !has_approved) {
+        return "has got without approval";
+    }
     if (seen.count > 1) {
         return "has two of";
     }
@@ -327,6 +335,18 @@ static unsigned devices_compare(bool is_listed, bool prints)
     return faults;
 }
 
+static void requests_approve(void)
+{
+    FOR_EACH_DEVICE(device)
+    {
+        for (unsigned user = 0; device->state == DEVICE_ONLINE && user < USERS; user++) {
+            if (ledger.has_reset[user] && device_approve(device, user)) {
+                has_approved = true;
+            }
+        }
+    }
+}
+
 static void agreement_await(bool is_listed)
 {
     const uint64_t end_ms = world_now_ms() + PATIENCE_MS;
@@ -335,6 +355,9 @@ static void agreement_await(bool is_listed)
         if (world_now_ms() > end_ms) {
             story_fail("%u differences in the devices' %s", devices_compare(is_listed, true),
                        is_listed ? "lists" : "files");
+        }
+        if (is_listed) {
+            requests_approve();
         }
         pause_ms += 5 * SECOND_MS;
     }

@@ -9,8 +9,8 @@
  *   1. Without an archive, a new device has no history, and a restored one lacks what it sent.
  *   2. A user who leaves keeps what their devices have, and learns nothing more.
  *   3. A restored cluster cannot deliver what it has lost.
- *   4. A device that lacks a text's key needs the device that wrote the text. Keys can be lacking
- *      only after a late upload, a reinstallation or a restore.
+ *   4. A device that lacks a text's key needs the device that wrote it, which must still have it
+ *      and be a member. Keys can be lacking only after a late upload, a reset or a restore.
  */
 #ifndef COLUMBA_TESTS_UNIT_MODEL_LEDGER_H
 #define COLUMBA_TESTS_UNIT_MODEL_LEDGER_H
@@ -41,7 +41,7 @@ struct note {
     uint64_t sent_ms;
     uint64_t changed_ms;
     const struct device *authors[VERSIONS_MAX + 1];
-    bool has_lost_author;
+    bool has_lost_author; /* or its author has lost it */
     struct note_reader {
         uint16_t readable; /* a bit for each version */
         uint8_t owed;      /* the version that the archive must give; 0: none */
@@ -51,6 +51,7 @@ struct note {
     } users[USERS];
     struct note_holder {
         uint8_t owed;
+        uint8_t withheld; /* versions up to this one need their author's approval */
         bool must_forget;
     } devices[DEVICES_MAX];
 };
@@ -62,6 +63,7 @@ struct ledger {
     unsigned note_count;
     /* After a restore, a device can be added to a group with keys that it does not have. */
     bool was_restored[USERS];
+    bool has_reset[USERS];
 };
 extern struct ledger ledger;
 
@@ -91,7 +93,8 @@ void ledger_restore_device(const struct device *device, uint64_t copied_ms, bool
 void ledger_restore_cluster(uint64_t backup_ms);
 
 /* Lets time pass until all open devices agree with the ledger, and fails if they never do. It looks
- * at their files first, and opens every conversation only then. */
+ * at their files first. Only then does it open every conversation, and approve the requests of
+ * users who have reset their devices. */
 void ledger_check(void);
 
 #endif
