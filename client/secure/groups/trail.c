@@ -228,6 +228,8 @@ bool trail_bar(struct device *device, struct slice mark)
                                      VALUES(conversation, of_bytes(mark))) > 0) {
         database_do(database, "UPDATE removed SET is_barred = 1 WHERE conversation = ?1",
                     VALUES(conversation));
+        /* An unlinking leaves no alert in a group that the nodes lack. */
+        database_do(database, "UPDATE users SET looked_s = 0", NO_VALUES);
         database_do(
             database,
             "INSERT INTO notices (user, text, is_problem) SELECT ?1, ?2, 0"

@@ -210,7 +210,8 @@ static void what_is_asked_where_the_nodes_have_lost_something(void **state)
     register_set(epoch_register(0), ANNOUNCEMENT, strlen(ANNOUNCEMENT));
     bob->connections = ann->connections = UINT64_C(1) << 32;
     ASKS(to_say(ann),
-         "2 1 setbacks! 1 0 changes! 0! changes! 1! setbacks 2 version members SEND counts!");
+         "2 1 setbacks! 1 0 changes! 0! changes! 1! setbacks 2 version roster+ members SEND "
+         "counts!");
     ASKS(to_say(ann), "2 version SEND counts!");
     ASKS(to_say(bob), "2 1 setbacks version members SEND counts!");
     change(bob, members_add, "carl");

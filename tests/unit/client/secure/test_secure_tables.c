@@ -333,7 +333,7 @@ static void each_new_mark_bars_those_who_were_removed_there_and_have_not_come_ba
     problem_add("bob", "another thing");
     assert_string_equal(barred_after("garden", "1", dave), "d");
     assert_false(known_is_fresh(ann, slice_of_text("dave")));
-    assert_true(known_is_fresh(ann, slice_of_text("bob")));
+    assert_false(known_is_fresh(ann, slice_of_text("bob")));
     for (const char *const *mark = (const char *const[]){"1", "0", "2", NULL}; *mark; mark++) {
         assert_string_equal(barred_after("pond", *mark, dave), "cd");
         assert_true(trail_unbar(ann));

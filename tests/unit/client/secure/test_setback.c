@@ -169,6 +169,20 @@ static void a_forgotten_conversation_keeps_no_new_device_out_of_the_others(void 
     device_close(laptop);
 }
 
+/* The nodes did not have the group at the time, so no alert could be left there. */
+static void a_device_that_was_unlinked_while_its_group_was_lost_stays_out(void **state)
+{
+    (void)state;
+    struct device *laptop = linked(bob, "laptop");
+    clock_stops(ann);
+    backed_up = entry_count;
+    assert_string_equal(hear(laptop, say(ann, "before")), "before");
+    restore();
+    assert_string_equal(person_do(bob, people_unlink, "laptop", NULL).said, "");
+    assert_string_not_equal(hear(laptop, say(ann, "after")), "after");
+    device_close(laptop);
+}
+
 static void a_welcome_is_taken_once(void **state)
 {
     (void)state;
@@ -187,6 +201,7 @@ int main(void)
         TEST(a_group_that_cannot_be_given_back_is_made_anew),
         TEST(who_is_added_by_a_used_key_package_rejoins_without_sending),
         TEST(a_forgotten_conversation_keeps_no_new_device_out_of_the_others),
+        TEST(a_device_that_was_unlinked_while_its_group_was_lost_stays_out),
         TEST(a_welcome_is_taken_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
