@@ -196,16 +196,17 @@ void ledger_inherit(const struct device *device)
     }
 }
 
+/* Its successors do not ask for what was sent before they were linked, and the approval may come
+ * only after this device has gone. So they inherit nothing. */
 void ledger_begin_again(const struct device *device, uint64_t lost_ms)
 {
     FOR_EACH_NOTE(note)
     {
-        note->devices[device->index].withheld = note->version;
-        if (note->sent_ms < lost_ms) {
-            note->users[device->user].owed = 0;
-        }
+        struct note_reader *reader = &note->users[device->user];
+        note->devices[device->index] = (struct note_holder){
+            .owed = note->sent_ms >= lost_ms ? reader->owed : 0, .withheld = note->version};
+        reader->owed = 0;
     }
-    ledger_inherit(device);
     ledger_lose_keys(device->user, lost_ms);
     ledger.has_reset[device->user] = true;
 }
