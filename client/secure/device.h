@@ -427,6 +427,7 @@ struct device {
     bool lacks_package;  /* of a welcome that was found, as when a restore hands one out again */
     uint64_t doubted;    /* revision of a register whose commit no row was found for */
     task_step entered;
+    task_step renewed;
     task_step returned;
 
     /* What the MLS call under way stores with it: file.c. */
@@ -724,6 +725,8 @@ void members_list_until(struct device *device, uint64_t unix_ms, task_step liste
  * the devices of all members; where this device is in it and has lost it, it takes its own place
  * anew. Else device->group is none of ours. */
 void group_enter(struct device *device, task_step entered);
+/* The same, and begins an epoch with new keys of this device. */
+void group_enter_renewed(struct device *device, task_step entered);
 /* The last of these alone: this device's group cannot go on. */
 void group_return(struct device *device, task_step entered);
 

@@ -42,6 +42,7 @@ struct columba_secure {
     } standing;
     struct columba_future *sweeping; /* admission.c: a page of the inbox */
     uint64_t sweep_due_ms;
+    uint64_t welcome_due_ms; /* when typing may next cause a look for a welcome */
     struct scrub scrub;
     struct held_file held;
     bool has_tried_to_publish;
@@ -75,7 +76,6 @@ struct job {
     struct columba_future *asking;     /* whether the user is a member; person.c: the archive */
     struct columba_error_info refusal; /* that the task has ended with */
     uint32_t pauses;
-    bool may_be_barred; /* after a restore: waiting alone may never let the device in */
 };
 
 /* NULL: no memory. */

@@ -25,6 +25,7 @@
 #define SPREAD_PER_DEVICE_MS 30u
 #define SPREAD_MAX_MS 20000u
 #define SWEEP_EACH_MS (UINT64_C(5) * 60u * 1000u)
+#define WELCOME_EACH_MS (60u * 1000u)
 
 /* ---- the outsider ---- */
 
@@ -42,7 +43,7 @@ static void outsider_wait(struct job *job)
 {
     struct columba_client *client = job->secure->client;
     const uint64_t pause_ms = (uint64_t)PAUSE_FIRST_MS << job->pauses;
-    struct columba_error_info error = job->refusal;
+    struct columba_error_info error;
     if (job->future != NULL && job->pauses < PAUSES_MAX &&
         library_now(client) + pause_ms + ATTEMPT_MS < job->future->deadline_ms) {
         job->pauses++;
@@ -51,11 +52,9 @@ static void outsider_wait(struct job *job)
         alarm_set(client, &job->later, pause_ms);
         return;
     }
-    if (!job->may_be_barred) {
-        error_fill(&error, ERR_STALE_MEMBERS, "%s",
-                   "this device is not in the encrypted conversation yet: another member's device "
-                   "adds it when it is online. Send again later; a device store does so by itself");
-    }
+    error_fill(&error, ERR_STALE_MEMBERS, "%s",
+               "this device is not in the encrypted conversation yet: another member's device "
+               "adds it when it is online. Send again later; a device store does so by itself");
     job_end(job, &error);
 }
 
@@ -98,7 +97,6 @@ bool admission_ask(struct job *job, const struct columba_error_info *error)
         return false;
     }
     job->refusal = *error;
-    job->may_be_barred = device->setback.was_seen || device->setback.is_astray;
     job->asking = wants_in(job) ? columba_typing(client, device->user, first.conversation, NULL)
                                 : columba_members(client, &first, NULL);
     if (job->asking == NULL) {
@@ -144,12 +142,26 @@ static bool is_looking(const struct columba_secure *secure, const struct id *con
     return false;
 }
 
+/* Without a group, the conversation is most likely a plain one. */
+static bool may_look(struct columba_secure *secure, const struct id *conversation)
+{
+    const uint64_t now_ms = library_now(secure->client);
+    if (file_group_number(secure->device, conversation) > 0) {
+        return true;
+    }
+    if (now_ms < secure->welcome_due_ms) {
+        return false;
+    }
+    secure->welcome_due_ms = now_ms + WELCOME_EACH_MS;
+    return true;
+}
+
 /* `user`: who is typing, or "". */
 static void look_plan(struct columba_secure *secure, task_step step, const char *conversation,
                       const char *user)
 {
     const struct id id = id_of_name(ID_CONVERSATION, slice_of_text(conversation));
-    if (file_group_number(secure->device, &id) <= 0 || is_looking(secure, &id, user)) {
+    if (!may_look(secure, &id) || is_looking(secure, &id, user)) {
         return;
     }
     struct job *job = job_new(secure, step, looked);

@@ -464,3 +464,46 @@ void group_enter(struct device *device, task_step entered)
     device->entered = entered;
     group_find(device, found_or_not);
 }
+
+/* ---- with new keys: rollback.c ---- */
+
+static void keys_renewed(struct device *device)
+{
+    device_task(device)->must_commit = false;
+    if (rollback_renewed(device)) {
+        group_enter(device, device->renewed);
+    }
+}
+
+static void stale_returned(struct device *device)
+{
+    if (group_is_ours(device)) {
+        keys_renewed(device);
+    } else {
+        task_fail(device, ERR_NOT_ALLOWED, NOT_IN_TEXT);
+    }
+}
+
+/* What an old copy takes for its removal may be the device itself, that has taken its place anew.
+ */
+static void stale_entered(struct device *device)
+{
+    if (group_is_ours(device)) {
+        device_task(device)->must_commit = true;
+        commit_make(device, keys_renewed);
+    } else {
+        group_return(device, stale_returned);
+    }
+}
+
+/* It may have been founded just now, which says nothing of the register of the next commit. */
+static void stale_found(struct device *device)
+{
+    group_enter(device, stale_entered);
+}
+
+void group_enter_renewed(struct device *device, task_step entered)
+{
+    device->renewed = entered;
+    group_enter(device, stale_found);
+}

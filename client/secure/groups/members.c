@@ -391,6 +391,13 @@ static bool typist_is_lacking(struct device *device)
     return known_lacking(device, &typist, &lacking) && lacking.count > 0;
 }
 
+/* A restore may have lost the commit that added the typist, who then waits for it to be given back.
+ */
+static bool may_lack_commits(const struct device *device)
+{
+    return group_is_ours(device) && device->group->checked_connections != device->connections;
+}
+
 static void typist_looked(struct device *device)
 {
     struct task *task = device_task(device);
@@ -400,22 +407,33 @@ static void typist_looked(struct device *device)
     }
     const bool is_lacking = known.roster.device_count > 0 && typist_is_lacking(device);
     if (!device->is_over) {
-        task->has_more = is_lacking;
+        task->has_more = is_lacking || may_lack_commits(device);
         task_finish(device);
     }
 }
 
-void members_notice(struct device *device)
+static void noticer_found(struct device *device)
 {
-    const struct task *task = device_task(device);
-    if (!file_group(device)) {
-        return;
-    }
+    struct task *task = device_task(device);
     if (group_is_ours(device) &&
         (!known_is_fresh(device, slice_of_text(task->from)) || typist_is_lacking(device))) {
         people_look(device, &task->from, 1, typist_looked);
     } else if (!device->is_over) {
+        task->has_more = may_lack_commits(device);
         task_finish(device);
+    }
+}
+
+/* A welcome is otherwise taken only with a message, and the typist may be unable to send one. */
+void members_notice(struct device *device)
+{
+    if (!file_group(device)) {
+        return;
+    }
+    if (device->group == NULL) {
+        group_find(device, noticer_found);
+    } else {
+        noticer_found(device);
     }
 }
 
@@ -432,17 +450,19 @@ static void admitter_entered(struct device *device)
 
 static void admitter_listed(struct device *device)
 {
-    group_enter(device, admitter_entered);
+    const bool is_stale = rollback_is_stale(device);
+    if (!device->is_over) {
+        (is_stale ? group_enter_renewed : group_enter)(device, admitter_entered);
+    }
 }
 
-/* A file that may be an old copy commits only with its next message, which renews its keys. */
+/* A file that may be an old copy commits nothing until that is known. */
 void members_admit(struct device *device)
 {
-    const bool may_commit = device->rollback.is_checked && !rollback_is_stale(device);
-    if (device->is_over || !file_group(device)) {
+    if (!file_group(device)) {
         return;
     }
-    if (may_commit && group_is_ours(device)) {
+    if (device->rollback.is_checked && group_is_ours(device)) {
         people_admit(device, admitter_listed);
     } else {
         task_finish(device);

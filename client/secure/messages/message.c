@@ -268,41 +268,6 @@ static void message_entered(struct device *device)
     members_settle(device, message_seal);
 }
 
-static void keys_renewed(struct device *device)
-{
-    device_task(device)->must_commit = false;
-    if (rollback_renewed(device)) {
-        group_enter(device, message_entered);
-    }
-}
-
-static void stale_returned(struct device *device)
-{
-    if (group_is_ours(device)) {
-        keys_renewed(device);
-    } else {
-        task_fail(device, ERR_NOT_ALLOWED, NOT_IN_TEXT);
-    }
-}
-
-/* What an old copy takes for its removal may be the device itself, that has taken its place anew.
- */
-static void stale_entered(struct device *device)
-{
-    if (group_is_ours(device)) {
-        device_task(device)->must_commit = true;
-        commit_make(device, keys_renewed);
-    } else {
-        group_return(device, stale_returned);
-    }
-}
-
-/* It may have been founded just now, which says nothing of the register of the next commit. */
-static void stale_found(struct device *device)
-{
-    group_enter(device, stale_entered);
-}
-
 /* Mostly nothing has happened since the last text: the epoch has not ended, and the members are the
  * same. Both are asked at once; whatever else the answers say is left to the long way. */
 static struct ask news_ask(struct device *device, size_t index)
@@ -355,7 +320,7 @@ static void message_admitted(struct device *device)
         device->has_news = false;
         device_ask_each(device, 2, news_ask, news_told, news_known);
     } else if (!device->is_over) {
-        group_enter(device, is_stale ? stale_found : message_entered);
+        (is_stale ? group_enter_renewed : group_enter)(device, message_entered);
     }
 }
 
