@@ -245,6 +245,7 @@ static void archive_create(const struct device *device)
     story_add("%s creates an archive", device->label);
     world_call("creating an archive", columba_archive_create(device->store, nullptr));
     store_expect(device, columba_archive_key(device->store, model.recovery_keys[device->user]));
+    world_call("filling the archive", columba_archive_sync(device->store, nullptr));
 }
 
 static void device_link(const struct device *sponsor)
@@ -670,7 +671,7 @@ static bool event_restore_phone(void)
 /* Nobody changes members after the backup, which the manual would have them repeat. */
 static bool event_restore_cluster(void)
 {
-    world_pass(ARCHIVE_DELAY_MS);
+    world_pass(3 * ARCHIVE_DELAY_MS); /* a copy may have to be asked for, and then be saved */
     story_add("the cluster is backed up");
     world_back_up();
     const uint64_t backup_ms = world_now_ms();
