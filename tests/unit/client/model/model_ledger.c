@@ -11,6 +11,7 @@
 constexpr uint64_t PATIENCE_MS = 11 * MINUTE_MS;
 
 struct ledger ledger;
+static bool has_approved;
 
 /* ---- what a device has ---- */
 
@@ -73,7 +74,8 @@ uint64_t note_number(const struct note *note, const struct device *device)
 static void debt_cancel(struct note *note, unsigned user)
 {
     note->users[user].owed = 0;
-    FOR_EACH_DEVICE (device) {
+    FOR_EACH_DEVICE(device)
+    {
         if (device->user == user) {
             note->devices[device->index].owed = 0;
         }
@@ -84,7 +86,8 @@ static void debt_cancel(struct note *note, unsigned user)
 static void debt_freeze(struct note *note, unsigned user)
 {
     note->users[user].owed = 0;
-    FOR_EACH_DEVICE (device) {
+    FOR_EACH_DEVICE(device)
+    {
         struct note_holder *holder = &note->devices[device->index];
         if (device->user != user) {
             continue;
@@ -108,11 +111,13 @@ static void version_add(struct note *note, const struct device *author)
         if (note->chat->is_member[user] && (is_first || reader->readable != 0)) {
             reader->readable |= (uint16_t)(1U << note->version);
         }
+        reader->needs_author |= ledger.was_restored[user];
         if (reader->follows && (is_first || reader->owed > 0)) {
             reader->owed = note->version;
         }
     }
-    FOR_EACH_DEVICE (device) {
+    FOR_EACH_DEVICE(device)
+    {
         struct note_holder *holder = &note->devices[device->index];
         if (device_is_linked(device) && note->users[device->user].follows &&
             (is_first || holder->owed > 0)) {
@@ -146,6 +151,7 @@ void ledger_hide(struct note *note, unsigned user)
 {
     debt_cancel(note, user);
     note->users[user].must_forget = true;
+    note->has_lost_author |= user == note->sender;
 }
 
 void ledger_delete(struct note *note)
@@ -162,9 +168,11 @@ void ledger_leave(struct chat *chat, unsigned user)
 {
     chat->is_member[user] = false;
     chat->left_ms[user] = world_now_ms();
-    FOR_EACH_NOTE (note) {
+    FOR_EACH_NOTE(note)
+    {
         if (note->chat == chat) {
             note->users[user].follows = false;
+            note->has_lost_author |= user == note->sender;
             debt_freeze(note, user);
         }
     }
@@ -172,7 +180,8 @@ void ledger_leave(struct chat *chat, unsigned user)
 
 void ledger_lose_keys(unsigned user, uint64_t since_ms)
 {
-    FOR_EACH_NOTE (note) {
+    FOR_EACH_NOTE(note)
+    {
         note->users[user].needs_author |= note->changed_ms >= since_ms;
     }
 }
@@ -181,25 +190,31 @@ void ledger_lose_keys(unsigned user, uint64_t since_ms)
 
 void ledger_inherit(const struct device *device)
 {
-    FOR_EACH_NOTE (note) {
+    FOR_EACH_NOTE(note)
+    {
         note->devices[device->index].owed = note->users[device->user].owed;
     }
 }
 
+/* Its successors do not ask for what was sent before they were linked, and the approval may come
+ * only after this device has gone. So they inherit nothing. */
 void ledger_begin_again(const struct device *device, uint64_t lost_ms)
 {
-    FOR_EACH_NOTE (note) {
-        if (note->sent_ms < lost_ms) {
-            note->users[device->user].owed = 0;
-        }
+    FOR_EACH_NOTE(note)
+    {
+        struct note_reader *reader = &note->users[device->user];
+        note->devices[device->index] = (struct note_holder){
+            .owed = note->sent_ms >= lost_ms ? reader->owed : 0, .withheld = note->version};
+        reader->owed = 0;
     }
-    ledger_inherit(device);
     ledger_lose_keys(device->user, lost_ms);
+    ledger.has_reset[device->user] = true;
 }
 
 void ledger_restore_device(const struct device *device, uint64_t copied_ms, bool has_archive)
 {
-    FOR_EACH_NOTE (note) {
+    FOR_EACH_NOTE(note)
+    {
         struct note_holder *holder = &note->devices[device->index];
         bool was_author = false;
         for (unsigned version = 1; version <= note->version; version++) {
@@ -213,11 +228,16 @@ void ledger_restore_device(const struct device *device, uint64_t copied_ms, bool
         }
     }
     ledger_lose_keys(device->user, copied_ms);
+    ledger.was_restored[device->user] = true;
 }
 
 void ledger_restore_cluster(uint64_t backup_ms)
 {
-    FOR_EACH_NOTE (note) {
+    for (unsigned user = 0; user < USERS; user++) {
+        ledger.was_restored[user] = true;
+    }
+    FOR_EACH_NOTE(note)
+    {
         if (note->changed_ms < backup_ms) {
             continue;
         }
@@ -256,6 +276,9 @@ static const char *fault_of(const struct note *note, const struct device *device
     if (is_linked && (reader->must_forget || holder->must_forget)) {
         return "keeps the deleted";
     }
+    if (seen.version <= holder->withheld && !has_approved) {
+        return "has got without approval";
+    }
     if (seen.count > 1) {
         return "has two of";
     }
@@ -288,7 +311,8 @@ static unsigned device_compare(const struct device *device, bool is_listed, bool
     for (unsigned i = 0; is_listed && i < ledger.chat_count; i++) {
         list_read(lists[device->index][i], sightings);
     }
-    FOR_EACH_NOTE (note) {
+    FOR_EACH_NOTE(note)
+    {
         const char *fault = fault_of(note, device, sightings[note->index], is_listed);
         faults += fault != nullptr;
         if (fault != nullptr && prints) {
@@ -305,10 +329,23 @@ static unsigned device_compare(const struct device *device, bool is_listed, bool
 static unsigned devices_compare(bool is_listed, bool prints)
 {
     unsigned faults = 0;
-    FOR_EACH_DEVICE (device) {
+    FOR_EACH_DEVICE(device)
+    {
         faults += device->store != nullptr ? device_compare(device, is_listed, prints) : 0;
     }
     return faults;
+}
+
+static void requests_approve(void)
+{
+    FOR_EACH_DEVICE(device)
+    {
+        for (unsigned user = 0; device->state == DEVICE_ONLINE && user < USERS; user++) {
+            if (ledger.has_reset[user] && device_approve(device, user)) {
+                has_approved = true;
+            }
+        }
+    }
 }
 
 static void agreement_await(bool is_listed)
@@ -320,6 +357,9 @@ static void agreement_await(bool is_listed)
             story_fail("%u differences in the devices' %s", devices_compare(is_listed, true),
                        is_listed ? "lists" : "files");
         }
+        if (is_listed) {
+            requests_approve();
+        }
         pause_ms += 5 * SECOND_MS;
     }
 }
@@ -328,7 +368,8 @@ void ledger_check(void)
 {
     agreement_await(false);
     story_add("every device shows every conversation");
-    FOR_EACH_DEVICE (device) {
+    FOR_EACH_DEVICE(device)
+    {
         for (unsigned i = 0; device->store != nullptr && i < ledger.chat_count; i++) {
             lists[device->index][i] =
                 columba_store_messages(device->store, ledger.chats[i].name, NOTES_MAX);
@@ -337,7 +378,8 @@ void ledger_check(void)
     }
     agreement_await(true);
     agreement_await(false); /* the lists have fetched more */
-    FOR_EACH_DEVICE (device) {
+    FOR_EACH_DEVICE(device)
+    {
         for (unsigned i = 0; i < ledger.chat_count; i++) {
             columba_list_destroy(lists[device->index][i]);
             lists[device->index][i] = nullptr;
