@@ -124,6 +124,8 @@ static const char *const migrations[] = {
            " since INTEGER NOT NULL, PRIMARY KEY (conversation, user)) WITHOUT ROWID;"
            "CREATE TABLE former_keys (user BLOB NOT NULL, until INTEGER NOT NULL,"
            " keys BLOB NOT NULL, PRIMARY KEY (user, until)) WITHOUT ROWID;"
+           /* unvouched.c. Earlier marks may be of keys that came back after their removal. */
+           "ALTER TABLE unvouched ADD COLUMN has_returned INTEGER NOT NULL DEFAULT 1;"
            "UPDATE groups SET members_version = 0 WHERE members_version < 0x7fffffffffffffff",
 };
 

@@ -27,7 +27,7 @@ static bool conversation_has_marks(struct device *device)
 
 static void member_mark(struct device *device, const struct mls_credential_view *member)
 {
-    database_do(&device->database, "INSERT OR IGNORE INTO unvouched VALUES (?1, ?2)",
+    database_do(&device->database, "INSERT OR IGNORE INTO unvouched VALUES (?1, ?2, 1)",
                 VALUES(of_id(&device->conversation), of_bytes(member->signature_key)));
     database_do(&device->database, "UPDATE users SET looked_s = 0 WHERE name = ?1",
                 VALUES(of_bytes(credential_user(member->identity))));
