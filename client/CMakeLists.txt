@@ -197,6 +197,7 @@ endif()
 columba_unit_test(roster LIBS columba_client)
 columba_unit_test(secure LIBS columba_client
     SOURCES ${CMAKE_SOURCE_DIR}/tests/unit/client/secure/test_secure_rosters.c
+        ${CMAKE_SOURCE_DIR}/tests/unit/client/secure/test_secure_acts.c
         ${CMAKE_SOURCE_DIR}/tests/unit/client/secure/test_secure_apart.c
         ${CMAKE_SOURCE_DIR}/tests/unit/client/secure/test_secure_audience.c
         ${CMAKE_SOURCE_DIR}/tests/unit/client/secure/test_secure_commits.c

@@ -22,6 +22,7 @@
  *   table "mls files", partition USER, ID    a file that was sent, in chunks: attachment.h
  *   table "mls deletions", partition USER, CONVERSATION    what the user has deleted: deletion.c
  *   table "mls hidings", the same partitions    … and has deleted for themselves
+ *   table "mls moderators", partition CONVERSATION    who has deleted whose message: moderators.h
  *   table "mls resends", partition USER      requests to send a message again: resend/mailbox.h
  *   a register "mls claims DEVICE"           its revision counts the packages that were claimed:
  *       whoever moves it from N to N + 1 has package N, and nobody else has
@@ -413,6 +414,8 @@ struct device {
     /* deletion.c: */
     bool allows_moderation;  /* a deletion for everyone needs no signature */
     bool tries_moderators;   /* the sender has not signed it */
+    bool tries_admins;       /* nor has anybody whom moderators_find names */
+    uint64_t signed_ms;      /* when the signature was written, as the nodes say */
     struct names moderators; /* whose signatures have not been looked for yet */
 
     /* enter.c: */

@@ -64,7 +64,7 @@ static uint64_t generation_of(const struct roster *roster)
 {
     struct roster_act act;
     uint64_t begun_ms = 0, came = 0;
-    for (struct slice rest = roster->bytes; roster_next_act(&rest, &act);) {
+    for (struct roster_walk walk = {.rest = roster->bytes}; roster_next_change(&walk, &act);) {
         begun_ms = act.kind == ROSTER_BEGIN ? act.at_ms : begun_ms;
         came = act.kind == ROSTER_BEGIN ? 1 : came + (act.kind == ROSTER_ADD);
     }

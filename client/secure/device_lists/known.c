@@ -10,6 +10,10 @@
 #include "client/secure/groups/unvouched.h"
 #include "client/secure/resend/readers.h"
 
+/* An act just before a removal has its time from another clock. The nodes accept stamps that are
+ * this far ahead. */
+constexpr uint64_t REMOVAL_GRACE_MS = 10'000;
+
 /* The row is open until known_close. */
 static bool known_open(struct device *device, struct slice user, struct known *out,
                        sqlite3_stmt **out_statement)
@@ -81,14 +85,22 @@ bool known_has(struct device *device, const struct mls_credential_view *member)
     return task_file_end(device) && has;
 }
 
-static bool roster_lists_key(const struct roster *roster, struct slice key)
+/* A thief who removes itself chooses the time, so one in the future counts as none. */
+static uint64_t listed_until(struct device *device, struct slice user, const struct roster *roster,
+                             struct slice key)
 {
-    for (size_t i = 0; i < roster->device_count; i++) {
-        if (slice_equal(roster->devices[i].key, key)) {
-            return true;
-        }
+    const uint64_t removed_ms = roster_listed_until(user, roster, &device->judge, key);
+    if (removed_ms == 0 || removed_ms == ROSTER_STILL_LISTED) {
+        return removed_ms;
     }
-    return false;
+    const uint64_t latest_ms = (device->environment.now_s(NULL) * 1000) + KNOWN_CLOCK_ERROR_MS;
+    return removed_ms <= latest_ms ? removed_ms + REMOVAL_GRACE_MS : 1;
+}
+
+uint64_t known_listed_until(struct device *device, struct slice user, struct slice key)
+{
+    struct known known;
+    return known_read(device, user, &known) ? listed_until(device, user, &known.roster, key) : 0;
 }
 
 bool known_had(struct device *device, struct slice user, struct slice key)
@@ -97,9 +109,10 @@ bool known_had(struct device *device, struct slice user, struct slice key)
     sqlite3_stmt *statement;
     database_begin(&device->database, DATABASE_READ);
     bool is_there = known_open(device, user, &known, &statement);
-    bool had = roster_had(user, &known.roster, &device->judge, key);
-    if (had && (known.looked_s == 0 || !roster_lists_key(&known.roster, key))) {
-        had = !unvouched_has(device, key);
+    const uint64_t until_ms = listed_until(device, user, &known.roster, key);
+    bool had = until_ms > 0 && !is_unchecked(device, &known, key);
+    if (had && until_ms != ROSTER_STILL_LISTED && unvouched_has(device, key)) {
+        had = unvouched_wrote_before(device, key, until_ms);
     }
     known_close(statement, is_there);
     return task_file_end(device) && had;
@@ -244,21 +257,29 @@ void known_notice_add(struct device *device, struct slice user, const char *text
 }
 
 /* What a roster has more than before, or since the user has begun anew. */
-static struct slice acts_since(struct slice before, struct slice roster)
+static struct roster_walk changes_since(const struct roster *before, struct slice roster)
 {
+    const size_t size = before->bytes.size;
     struct slice since = roster, rest = roster;
     struct roster_act act;
-    if (roster_goes_on(before, roster)) {
-        return slice_of(roster.data + before.size, roster.size - before.size);
+    if (roster_goes_on(before->bytes, roster)) {
+        return (struct roster_walk){.passed = *before,
+                                    .rest = slice_of(roster.data + size, roster.size - size)};
     }
     for (struct slice at = rest; roster_next_act(&rest, &act); at = rest) {
         since = act.kind == ROSTER_BEGIN ? at : since;
     }
-    return since;
+    return (struct roster_walk){.rest = since};
+}
+
+static bool has_change(struct roster_walk changes)
+{
+    struct roster_act act;
+    return roster_next_change(&changes, &act);
 }
 
 /* Of a user who is known. */
-static void acts_tell(struct device *device, struct slice user, struct slice acts,
+static void acts_tell(struct device *device, struct slice user, struct roster_walk changes,
                       bool was_verified)
 {
     static const char *const texts[] = {
@@ -268,11 +289,11 @@ static void acts_tell(struct device *device, struct slice user, struct slice act
     };
     char text[NAME_MAX_BYTES + 160];
     struct roster_act act;
-    while (roster_next_act(&acts, &act)) {
+    while (roster_next_change(&changes, &act)) {
         int size = snprintf(text, sizeof(text), texts[act.kind], (int)act.name.size,
                             (const char *)act.name.data);
         snprintf(text + size, sizeof(text) - (size_t)size, "%s",
-                 was_verified && acts.size == 0
+                 was_verified && !has_change(changes)
                      ? "; the earlier verification by digits is no longer valid"
                      : "");
         known_notice_add(device, user, text, false);
@@ -303,7 +324,7 @@ enum columba_error known_grow(struct device *device, struct slice user, const st
         readers_note_former_keys(device, user, &before->roster);
     }
     if (known.size > 0 && has_changed && !is_own_act) {
-        acts_tell(device, user, acts_since(known, roster), before->is_verified);
+        acts_tell(device, user, changes_since(&before->roster, roster), before->is_verified);
     }
     if (!roster_goes_on(known, roster)) { /* or a reset would disown the messages before it */
         database_do(database, "INSERT INTO replaced (name, roster) VALUES (?1, ?2)",
@@ -312,12 +333,13 @@ enum columba_error known_grow(struct device *device, struct slice user, const st
     if (!roster_goes_on(known, roster) && slice_equal(user, slice_of_text(device->user))) {
         database_do(database, "UPDATE groups SET roster_bytes = 0", NO_VALUES);
     }
-    database_do(database,
-                "INSERT INTO users (name, roster, looked_s) VALUES (?1, ?2, ?3)"
-                " ON CONFLICT DO UPDATE SET roster = excluded.roster, looked_s = excluded.looked_s,"
-                " problem = NULL, is_verified = is_verified AND NOT ?4",
-                VALUES(of_bytes(user), of_bytes(roster), of_number(device->environment.now_s(NULL)),
-                       of_number(has_changed)));
+    database_do(
+        database,
+        "INSERT INTO users (name, roster, looked_s) VALUES (?1, ?2, ?3)"
+        " ON CONFLICT DO UPDATE SET roster = excluded.roster, looked_s = excluded.looked_s,"
+        " problem = NULL, is_verified = is_verified AND NOT ?4",
+        VALUES(of_bytes(user), of_bytes(roster), of_number(device->environment.now_s(NULL)),
+               of_number(has_changed && has_change(changes_since(&before->roster, roster)))));
     return database_end(database);
 }
 

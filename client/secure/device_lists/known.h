@@ -6,6 +6,8 @@
 
 /* So long a roster is taken for what the nodes would show now. */
 #define KNOWN_FRESH_S 60u
+/* By how much a device's own clock may be wrong, as with a wrong time zone. */
+constexpr uint64_t KNOWN_CLOCK_ERROR_MS = UINT64_C(24) * 3600 * 1000;
 /* Other users make any number of them, and a page has room for so many: the rest comes next. */
 #define NOTICES_AT_ONCE_MAX 1024u
 
@@ -13,9 +15,12 @@
 bool known_read(struct device *device, struct slice user, struct known *out);
 /* Whether a member of a group is one of its user's devices, by name and key. */
 bool known_has(struct device *device, const struct mls_credential_view *member);
-/* … or was once, unless it is unvouched in the task's conversation. Both are false too where the
- * task has failed. */
+/* … or was once. An unvouched key must have been listed when it wrote the task's text. Both are
+ * false too where the task has failed. */
 bool known_had(struct device *device, struct slice user, struct slice key);
+/* The time up to which the key could act for the user: ROSTER_STILL_LISTED, or that of its removal.
+ * 0: it never could, or the task has failed. */
+uint64_t known_listed_until(struct device *device, struct slice user, struct slice key);
 /* A list of the user's, current or replaced, that has or had the key. `out_list` stays as it is if
  * there is none. Needs no task. */
 enum columba_error known_list_with(struct device *device, struct slice user, struct slice key,

@@ -167,17 +167,33 @@ static const char *beginning_flaw(struct device *device, struct slice begun)
                                &device->judge);
 }
 
+/* A removal's time decides which of the device's acts hold, so a slow clock must not date it back.
+ * Nor may the nodes date it far ahead. */
+static uint64_t act_time_ms(struct device *device)
+{
+    const uint64_t own_ms = device->environment.now_s(NULL) * 1000;
+    const uint64_t latest_ms = own_ms + KNOWN_CLOCK_ERROR_MS;
+    const uint64_t nodes_ms = device->unix_ms < latest_ms ? device->unix_ms : latest_ms;
+    return nodes_ms > own_ms ? nodes_ms : own_ms;
+}
+
+static struct roster_step step_of(struct device *device, enum roster_act_kind kind,
+                                  struct slice name, struct slice key)
+{
+    return (struct roster_step){.kind = kind,
+                                .at_ms = act_time_ms(device),
+                                .key = key,
+                                .name = name,
+                                .seed = mls_identity_seed(device->identity),
+                                .identity = device->speaks_as};
+}
+
 /* The roster with one more act. Empty: the task has failed. */
 static struct slice act_append(struct device *device, const struct roster *roster,
                                enum roster_act_kind kind, struct slice name, struct slice key)
 {
     uint8_t *grown = task_allocate(device, roster->bytes.size + ROSTER_ACT_MAX_BYTES);
-    const struct roster_step step = {.kind = kind,
-                                     .at_ms = device->environment.now_s(NULL) * 1000,
-                                     .key = key,
-                                     .name = name,
-                                     .seed = mls_identity_seed(device->identity),
-                                     .identity = device->speaks_as};
+    const struct roster_step step = step_of(device, kind, name, key);
     if (grown == NULL) {
         return slice_of(NULL, 0);
     }
@@ -244,6 +260,31 @@ static void own_begin(struct device *device, task_step begun)
     }
 }
 
+/* At the first rotation of the cluster's key, because new contacts reject the voucher after the
+ * second. False: none is due, or this device's identity cannot give a better one. */
+static bool renewal_offer(struct device *device, const struct roster *own)
+{
+    const struct authority *cluster = device->judge.cluster;
+    if (!device->is_listed || roster_voucher_of(own->bytes, cluster) != ROSTER_VOUCHER_OUTDATED) {
+        return false;
+    }
+    uint8_t *bytes =
+        task_allocate(device, own->bytes.size + ((own->device_count + 1) * ROSTER_ACT_MAX_BYTES));
+    if (bytes == NULL) {
+        return true;
+    }
+    const struct roster_step step =
+        step_of(device, ROSTER_BEGIN, slice_of_text(device->name), own_key(device));
+    const struct slice renewed = slice_of(bytes, roster_renew(own, &step, bytes));
+    if (renewed.size > ROSTER_MAX_BYTES ||
+        roster_voucher_of(renewed, cluster) != ROSTER_VOUCHER_CURRENT ||
+        roster_follow(slice_of_text(device->user), own->bytes, renewed, &device->judge) != NULL) {
+        return false;
+    }
+    offer(device, renewed, device->own_looked);
+    return true;
+}
+
 /* The first device begins the roster, also where there is one that nobody believes. What the nodes
  * have lost, or hold back, they are given again. Any other device waits until one that is in lets
  * it in. */
@@ -259,6 +300,8 @@ static void own_told(struct device *device, const struct answer *answer)
     device->is_listed = people_include_us(device, &known.roster);
     if (device->is_listed && device->problem != NULL) {
         offer(device, known.roster.bytes, device->own_looked);
+    } else if (renewal_offer(device, &known.roster)) {
+        return;
     } else if ((known.roster.bytes.size == 0 && shown_is_readable(device, &shown)) ||
                (device->is_listed && known.roster.device_count == 1 &&
                 own_flaw(device, &known.roster) != NULL)) {

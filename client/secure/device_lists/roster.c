@@ -289,30 +289,122 @@ const char *roster_follow(struct slice user, struct slice known, struct slice sh
                                    : "it conflicts with a list seen before";
 }
 
-bool roster_had(struct slice user, const struct roster *roster, const struct roster_judge *judge,
-                struct slice key)
+/* Of the renewal that `acts` begin with, after `roster`; 0: they begin with none. */
+static size_t renewal_bytes(const struct roster *roster, struct slice acts)
+{
+    struct slice rest = acts;
+    struct roster_act act;
+    if (!roster_next_act(&rest, &act) || act.kind != ROSTER_BEGIN ||
+        device_with(roster, act.key) == NULL ||
+        device_with(roster, act.key) != roster_find(roster, act.name)) {
+        return 0;
+    }
+    for (size_t i = 0; i < roster->device_count; i++) {
+        const struct roster_act *listed = &roster->devices[i];
+        if (!roster_next_act(&rest, &act) || act.kind != ROSTER_ADD || act.at_ms != listed->at_ms ||
+            !slice_equal(act.key, listed->key) || !slice_equal(act.name, listed->name)) {
+            return 0;
+        }
+    }
+    return acts.size - rest.size;
+}
+
+bool roster_next_change(struct roster_walk *walk, struct roster_act *out)
+{
+    for (size_t size; (size = renewal_bytes(&walk->passed, walk->rest)) > 0;) {
+        walk->rest = slice_of(walk->rest.data + size, walk->rest.size - size);
+    }
+    return roster_next_act(&walk->rest, out) && act_apply(&walk->passed, out);
+}
+
+/* When a key left the list; 0: it has not. Anybody may have written what precedes a beginning, so
+ * `pending_ms` counts only if its part of the chain is vouched for. */
+struct tenure {
+    uint64_t ended_ms;
+    uint64_t pending_ms;
+    bool is_vouched;
+};
+
+static uint64_t time_of(const struct roster_act *act)
+{
+    return act->at_ms == 0 ? 1 : act->at_ms == ROSTER_STILL_LISTED ? act->at_ms - 1 : act->at_ms;
+}
+
+/* A thief chooses the times of its own acts, but not that of the user's reset. */
+static void tenure_reset(struct tenure *tenure, const struct roster_act *act, bool is_vouched)
+{
+    if (tenure->is_vouched && tenure->pending_ms > 0) {
+        tenure->ended_ms = tenure->pending_ms;
+    }
+    if (is_vouched && tenure->ended_ms > time_of(act)) {
+        tenure->ended_ms = time_of(act);
+    }
+    tenure->pending_ms = 0;
+    tenure->is_vouched = is_vouched;
+}
+
+uint64_t roster_listed_until(struct slice user, const struct roster *roster,
+                             const struct roster_judge *judge, struct slice key)
 {
     const struct roster_judge at_first_sight = {
         .cluster = judge->cluster, .takes = judge->takes, .scope = judge->scope};
     struct slice rest = roster->bytes;
     struct roster passed;
     struct roster_act act;
-    bool had = false, has = false, is_believed = false; /* has: since the beginning before */
+    struct tenure tenure = {.is_vouched = false};
+    size_t renewal_left = 0;
     if (device_with(roster, key) != NULL) {
-        return true;
+        return ROSTER_STILL_LISTED;
     }
     roster_start(user, rest, &passed);
-    for (const uint8_t *begin = rest.data; roster_next_act(&rest, &act); begin = rest.data) {
-        struct slice one = slice_of(begin, (size_t)(rest.data - begin));
-        if (act.kind == ROSTER_BEGIN) {
-            had = had || (has && is_believed);
-            has = false;
-            is_believed = beginning_check(user, &passed, &act, one, &at_first_sight) == NULL;
-        }
-        has = has || (act.kind != ROSTER_REMOVE && slice_equal(act.key, key));
+    for (struct slice at = rest; roster_next_act(&rest, &act); at = rest) {
+        const struct slice one = slice_of(at.data, at.size - rest.size);
+        const bool begins = act.kind == ROSTER_BEGIN;
+        const bool is_vouched =
+            begins && beginning_check(user, &passed, &act, one, &at_first_sight) == NULL;
+        const bool was_listed = device_with(&passed, key) != NULL;
+        renewal_left = begins ? renewal_bytes(&passed, at) : renewal_left;
         act_pass(&passed, one);
+        if (renewal_left > 0) {
+            renewal_left -= one.size;
+            tenure.is_vouched |= is_vouched;
+            continue;
+        }
+        act_apply(&passed, &act);
+        if (was_listed && (begins || device_with(&passed, key) == NULL)) {
+            tenure.pending_ms = time_of(&act);
+        }
+        if (begins) {
+            tenure_reset(&tenure, &act, is_vouched);
+        }
     }
-    return had || has;
+    return tenure.pending_ms > 0 ? tenure.pending_ms : tenure.ended_ms;
+}
+
+bool roster_had(struct slice user, const struct roster *roster, const struct roster_judge *judge,
+                struct slice key)
+{
+    return roster_listed_until(user, roster, judge, key) > 0;
+}
+
+enum roster_voucher roster_voucher_of(struct slice bytes, const struct authority *cluster)
+{
+    const struct credentials_judge judge = {.cluster = cluster};
+    struct slice voucher = slice_of(NULL, 0);
+    struct roster_act act;
+    struct certificate certificate;
+    while (roster_next_act(&bytes, &act)) {
+        voucher = act.kind == ROSTER_BEGIN ? act.voucher : voucher;
+    }
+    if (cluster == NULL || voucher.size < CERTIFICATE_BYTES + XEDDSA_BYTES ||
+        !certificate_view(voucher.data, &certificate) || certificate.kind != CERTIFICATE_USER) {
+        return ROSTER_VOUCHER_NONE;
+    }
+    voucher.size -= XEDDSA_BYTES;
+    return credentials_check(voucher, &judge, &certificate) == CERTIFICATE_FLAWLESS &&
+                   memcmp(certificate.authority, cluster->key, sizeof(cluster->key)) == 0
+               ? ROSTER_VOUCHER_CURRENT
+               : ROSTER_VOUCHER_OUTDATED;
 }
 
 /* ---- writing ---- */
@@ -362,6 +454,26 @@ size_t roster_grow(const struct roster *roster, const struct roster_step *step, 
     writer_bytes(&writer, slice_of(signature, sizeof signature));
     COLUMBA_ASSERT(!writer.failed);
     return before + writer_done(&writer).size;
+}
+
+size_t roster_renew(const struct roster *roster, const struct roster_step *beginning, uint8_t *out)
+{
+    COLUMBA_ASSERT(beginning->kind == ROSTER_BEGIN && device_with(roster, beginning->key) != NULL);
+    struct roster tip = *roster; /* only for its hash */
+    size_t at = roster->bytes.size;
+    size_t size = roster_grow(roster, beginning, out);
+    for (size_t i = 0; i < roster->device_count; i++) {
+        const struct roster_step step = {.kind = ROSTER_ADD,
+                                         .at_ms = roster->devices[i].at_ms,
+                                         .key = roster->devices[i].key,
+                                         .name = roster->devices[i].name,
+                                         .seed = beginning->seed};
+        act_pass(&tip, slice_of(out + at, size - at));
+        tip.bytes.size = 0;
+        at = size;
+        size += roster_grow(&tip, &step, out + at);
+    }
+    return size;
 }
 
 /* ---- numbers ---- */

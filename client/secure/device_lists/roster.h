@@ -23,6 +23,11 @@
  * device writes outlives the user's next beginning. Which one is later its certificate says, and
  * where these are equally old its time: whoever has the user's newest identity has the last word.
  *
+ * A *renewal* replaces the voucher after the cluster's key has changed. It is a BEGIN by a listed
+ * device, and an ADD of each listed device, in their order and with their times. It changes no
+ * device, and vouches for the acts since the beginning before. Libraries before 0.7 take it for a
+ * reset and links, which give the same list.
+ *
  * The nodes keep rosters and can make nothing of one: they have neither a device's key nor a user's
  * certificate. They can show one that ends earlier; whoever has seen more knows.
  */
@@ -99,6 +104,28 @@ const struct roster_act *roster_find_key(const struct roster *roster, struct sli
 bool roster_had(struct slice user, const struct roster *roster, const struct roster_judge *judge,
                 struct slice key);
 
+#define ROSTER_STILL_LISTED UINT64_MAX
+/* The time of the act that removed such a key; 0: it was never listed. */
+uint64_t roster_listed_until(struct slice user, const struct roster *roster,
+                             const struct roster_judge *judge, struct slice key);
+
+/* `passed` has the devices from before the acts in `rest`. */
+struct roster_walk {
+    struct roster passed;
+    struct slice rest;
+};
+
+/* As roster_next_act, but it skips renewals. */
+bool roster_next_change(struct roster_walk *walk, struct roster_act *out);
+
+/* Of the last beginning: whether it has a user's certificate, and under the key that signs now. */
+enum roster_voucher : uint8_t {
+    ROSTER_VOUCHER_NONE,
+    ROSTER_VOUCHER_OUTDATED,
+    ROSTER_VOUCHER_CURRENT
+};
+enum roster_voucher roster_voucher_of(struct slice bytes, const struct authority *cluster);
+
 struct roster_step {
     enum roster_act_kind kind;
     uint64_t at_ms;
@@ -110,6 +137,9 @@ struct roster_step {
 /* Writes the roster with one more act, ROSTER_ACT_MAX_BYTES longer at most; returns its size. A
  * beginning gets a later time than the last one has, whatever the clock says. */
 size_t roster_grow(const struct roster *roster, const struct roster_step *step, uint8_t *out);
+
+/* The same with a renewal, which has one act more than the roster has devices. */
+size_t roster_renew(const struct roster *roster, const struct roster_step *beginning, uint8_t *out);
 
 /* ---- numbers that people compare ---- */
 

@@ -3,6 +3,8 @@
 #include <stdio.h>
 
 #include "base/assert.h"
+#include "base/bytes.h"
+#include "client/runtime/library.h"
 #include "client/secure/device_lists/known.h"
 
 bool unvouched_has(struct device *device, struct slice key)
@@ -15,6 +17,25 @@ bool unvouched_has(struct device *device, struct slice key)
     return has;
 }
 
+/* A sender checks that its epoch is current. So a later message in an earlier epoch than the text's
+ * shows that the text was written later too, whatever its id says. */
+bool unvouched_wrote_before(struct device *device, struct slice key, uint64_t unix_ms)
+{
+    const struct id message = id_in(&device_task(device)->message);
+    struct id bound = {{0}};
+    bytes_put_u64_be(bound.bytes, unix_ms << 16); /* an id begins with its time, in 48 bits */
+    sqlite3_stmt *row = database_ask(
+        &device->database,
+        "SELECT 1 FROM unvouched WHERE conversation = ?1 AND key = ?2 AND NOT has_returned"
+        " AND ?3 < ?4 AND NOT EXISTS (SELECT 1 FROM texts AS own JOIN texts AS later"
+        " USING (conversation, owner) WHERE conversation = ?1 AND own.message = ?3"
+        " AND own.sender = ?2 AND later.message >= ?4 AND later.epoch < own.epoch)",
+        VALUES(of_id(&device->conversation), of_bytes(key), of_id(&message), of_id(&bound)));
+    const bool is_earlier = database_row(&device->database, row);
+    database_enough(row);
+    return is_earlier;
+}
+
 static bool conversation_has_marks(struct device *device)
 {
     sqlite3_stmt *row =
@@ -25,10 +46,18 @@ static bool conversation_has_marks(struct device *device)
     return has;
 }
 
-static void member_mark(struct device *device, const struct mls_credential_view *member)
+/* A key that was removed while its user stayed in the group had been unlinked by then. `group`
+ * is from before the key entered; nullptr: that is not known. */
+static void member_mark(struct device *device, const struct mls_group *group,
+                        const struct mls_credential_view *member)
 {
-    database_do(&device->database, "INSERT OR IGNORE INTO unvouched VALUES (?1, ?2, 1)",
-                VALUES(of_id(&device->conversation), of_bytes(member->signature_key)));
+    database_do(&device->database,
+                "INSERT INTO unvouched VALUES (?1, ?2,"
+                " ?3 AND EXISTS (SELECT 1 FROM removed WHERE conversation = ?1 AND key = ?2))"
+                " ON CONFLICT DO UPDATE SET has_returned = has_returned OR excluded.has_returned",
+                VALUES(of_id(&device->conversation), of_bytes(member->signature_key),
+                       of_number(group == nullptr ||
+                                 group_has_user(group, credential_user(member->identity)))));
     database_do(&device->database, "UPDATE users SET looked_s = 0 WHERE name = ?1",
                 VALUES(of_bytes(credential_user(member->identity))));
 }
@@ -82,7 +111,7 @@ bool unvouched_mark_staged(struct device *device)
     for (uint32_t leaf = 0;
          mls_group_next_staged_member(group, MLS_STAGED_RECEIVED, &leaf, &member); leaf++) {
         if (!group_leaf_holds(group, leaf, &member)) {
-            member_mark(device, &member);
+            member_mark(device, group, &member);
             entrants_add(&entrants, group, credential_user(member.identity));
             has_marked = true;
         }
@@ -98,7 +127,7 @@ bool unvouched_mark_all(struct device *device, const struct mls_group *group, bo
     const bool is_due = !is_welcomed || conversation_has_marks(device);
     for (uint32_t leaf = 0; is_due && mls_group_next_member(group, &leaf, &member); leaf++) {
         if (leaf != mls_group_own_leaf(group)) {
-            member_mark(device, &member);
+            member_mark(device, nullptr, &member);
         }
     }
     return task_file_end(device);

@@ -3,9 +3,9 @@
  *
  * Anybody can make an external commit, with any name and key, also with the stolen key of a device
  * that was unlinked. A cached device list may still have that key, and readers accept texts from
- * keys that a list once had. An unvouched key therefore counts only if its user's list has it now,
- * and was read after the key entered (known.c). The mark goes when this device has compared the
- * group with the lists, and found the key in order.
+ * keys that a list once had. An unvouched key therefore counts only if its user's list was read
+ * after the key entered, and had it when the text was written (known.c). The mark goes when this
+ * device has compared the group with the lists, and found the key in order.
  *
  * False: the task has failed.
  */
@@ -25,5 +25,8 @@ bool unvouched_mark_all(struct device *device, const struct mls_group *group, bo
 bool unvouched_clear(struct device *device);
 /* Inside a transaction. */
 bool unvouched_has(struct device *device, struct slice key);
+/* Inside a transaction. Whether the task's text, by such a key, is dated before that time, and
+ * nothing that this device has seen of the group contradicts the date. */
+bool unvouched_wrote_before(struct device *device, struct slice key, uint64_t unix_ms);
 
 #endif

@@ -3,6 +3,10 @@
  * deleted, so they would have the last word on what devices forget: therefore the device that
  * deletes signs it, in a row beside the conversation, and the others look there: first for the
  * sender's signature, then for a moderator's.
+ *
+ * A device's signature outlasts its removal, if the message and the signature are from before that.
+ * The message's time is signed. The signature's is the nodes' word, so a thief with their help can
+ * still delete what the device could have deleted while it was linked, and nothing later.
  */
 #include <sodium.h>
 
@@ -15,6 +19,8 @@
 #include "client/secure/refusal.h"
 #include "client/secure/messages/withheld.h"
 
+/* It sorts after "key", by which the nodes know a public row: proto/sharing.h. */
+#define TAG_COLUMN "tag"
 #define CONTEXT_BYTES 18u
 #define SIGNED_BYTES (CONTEXT_BYTES + 2u * ID_BYTES)
 
@@ -68,6 +74,13 @@ static struct slice partition_make(struct device *device, const char *sender)
                : slice_of(partition, owned_make(slice_of_text(sender), conversation, partition));
 }
 
+static bool is_sender(struct device *device, const char *user)
+{
+    const struct id message = id_in(&device_task(device)->message);
+    const struct id sender = id_of_name(ID_USER, slice_of_text(user));
+    return message_id_is_of_sender(&message, &sender);
+}
+
 /* ---- deleting ---- */
 
 /* Own texts and attachments' keys, but for those of the session's current page. After a failure
@@ -114,10 +127,16 @@ static void deletion_sign(struct device *device)
     uint8_t text[SIGNED_BYTES], public[crypto_sign_PUBLICKEYBYTES];
     uint8_t secret[crypto_sign_SECRETKEYBYTES];
     struct slice key = mls_identity_signature_key(device->identity);
-    uint8_t *signature = task_allocate(device, crypto_sign_BYTES);
-    struct columba_row_column *columns = task_allocate(device, 2 * sizeof(columns[0]));
+    uint8_t *signature = task_allocate(device, crypto_sign_BYTES + MODERATOR_TAG_BYTES);
+    struct columba_row_column *columns = task_allocate(device, 3 * sizeof(columns[0]));
     struct slice partition = partition_make(device, device->user);
     if (signature == NULL || columns == NULL || partition.data == NULL) {
+        return;
+    }
+    uint8_t *tag = signature + crypto_sign_BYTES;
+    const bool has_tag = !is_hiding(device) && !is_sender(device, device->user) &&
+                         moderator_tag_make(device, key, tag);
+    if (device->is_over) {
         return;
     }
     signed_make(device, text);
@@ -128,6 +147,8 @@ static void deletion_sign(struct device *device)
         .name = key_column(device), .value = key.data, .value_bytes = key.size};
     columns[1] = (struct columba_row_column){
         .name = signature_column(device), .value = signature, .value_bytes = crypto_sign_BYTES};
+    columns[2] = (struct columba_row_column){
+        .name = TAG_COLUMN, .value = tag, .value_bytes = MODERATOR_TAG_BYTES};
     device_ask(device,
                &(struct ask){.type = ASK_PUT,
                              .of.write = {.table = table_of(device),
@@ -136,21 +157,20 @@ static void deletion_sign(struct device *device)
                                           .row = device_task(device)->message.bytes,
                                           .row_bytes = ID_BYTES,
                                           .columns = columns,
-                                          .column_count = 2}},
+                                          .column_count = has_tag ? 3 : 2}},
                deletion_ask);
 }
 
-static bool is_sender(struct device *device, const char *user)
+static void moderator_announced(struct device *device, const struct answer *answer)
 {
-    const struct id message = id_in(&device_task(device)->message);
-    const struct id sender = id_of_name(ID_USER, slice_of_text(user));
-    return message_id_is_of_sender(&message, &sender);
+    (void)answer;
+    deletion_sign(device);
 }
 
 static void moderator_located(struct device *device)
 {
     if (group_is_ours(device)) {
-        deletion_sign(device);
+        moderator_announce(device, moderator_announced);
     } else {
         task_fail(device, ERR_NOT_ALLOWED, NOT_IN_TEXT); /* no device would accept its signature */
     }
@@ -205,7 +225,7 @@ static void deletion_unproven(struct device *device)
                                  ? "the nodes report that this user deleted it, but none of the "
                                    "user's devices signed the deletion"
                                  : "the nodes report that it was deleted, but none of the sender's "
-                                   "current devices signed the deletion";
+                                   "linked devices signed the deletion";
     }
     if (!device->is_over) {
         task_finish(device);
@@ -216,8 +236,13 @@ static void signature_ask(struct device *device);
 
 static void moderator_next(struct device *device)
 {
-    if (device->moderators.count == 0) {
+    if (device->moderators.count == 0 && device->tries_admins) {
         deletion_unproven(device);
+        return;
+    }
+    if (device->moderators.count == 0) {
+        device->tries_admins = true;
+        moderators_list(device, moderator_next);
         return;
     }
     device->moderators.count--;
@@ -233,36 +258,20 @@ static void signature_lacks(struct device *device)
         deletion_unproven(device);
     } else {
         device->tries_moderators = true;
-        moderators_list(device, moderator_next);
+        device->tries_admins = false;
+        moderators_find(device, moderator_next);
     }
 }
 
-/* Whether the key is, or was, one of a user who may do that. */
-static bool was_entitled(struct device *device)
-{
-    const struct task *task = device_task(device);
-    return (is_hiding(device) || device->tries_moderators || is_sender(device, task->from)) &&
-           known_had(device, slice_of_text(task->from), device->sender);
-}
-
-/* Nobody can tell when a device has signed, and its thief could empty stores and archives. */
-static bool is_still_linked(struct device *device)
-{
-    struct known known;
-    bool is_linked = false;
-    if (known_read(device, slice_of_text(device_task(device)->from), &known)) {
-        for (size_t i = 0; i < known.roster.device_count; i++) {
-            is_linked = is_linked || slice_equal(known.roster.devices[i].key, device->sender);
-        }
-    }
-    return is_linked;
-}
-
-/* A device that is out now may have deleted in its time: that is no reason for an alarm. */
+/* A device may have signed before it had heard of its removal: that is no reason for an alarm. */
 static void deletion_looked(struct device *device)
 {
-    const bool is_excused = was_entitled(device);
-    const bool is_proven = is_excused && is_still_linked(device);
+    const struct task *task = device_task(device);
+    const uint64_t until_ms = known_listed_until(device, slice_of_text(task->from), device->sender);
+    const bool is_excused = until_ms > 0 && (is_hiding(device) || device->tries_moderators ||
+                                             is_sender(device, task->from));
+    const bool is_proven = is_excused && device->signed_ms < until_ms &&
+                           columba_message_id_unix_ms(&task->message) < until_ms;
     if (device->is_over) {
         return;
     }
@@ -283,6 +292,16 @@ static void deletion_looked(struct device *device)
     }
 }
 
+static uint64_t written_ms(const struct columba_row *row, const char *column)
+{
+    for (size_t i = 0; i < row->column_count; i++) {
+        if (strcmp(row->columns[i].name, column) == 0) {
+            return row->columns[i].stamp >> 16;
+        }
+    }
+    return UINT64_MAX;
+}
+
 static void deletion_told(struct device *device, const struct answer *answer)
 {
     uint8_t text[SIGNED_BYTES];
@@ -294,6 +313,15 @@ static void deletion_told(struct device *device, const struct answer *answer)
         signature_lacks(device);
         return;
     }
+    if (device->tries_moderators &&
+        !moderator_is_insider(device, device_task(device)->from, key,
+                              column_of(first_row(answer), TAG_COLUMN))) {
+        if (!device->is_over) {
+            signature_lacks(device);
+        }
+        return;
+    }
+    device->signed_ms = written_ms(first_row(answer), signature_column(device));
     device->sender = task_copy(device, key);
     if (!device->is_over) {
         people_look(device, &device_task(device)->from, 1, deletion_looked);

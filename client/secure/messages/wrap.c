@@ -156,9 +156,8 @@ static bool secret_of_file(struct device *device, const struct id *message, uint
     return task_file_end(device) && is_found;
 }
 
-/* A store has the proofs of old and of archived messages, which the key file lacks. False: the
- * device has no secret, or the task has failed. */
-static bool secret_find(struct device *device, const struct id *message, uint8_t *out_secret)
+/* A store has the proofs of old and of archived messages, which the key file lacks. */
+bool wrap_secret_find(struct device *device, const struct id *message, uint8_t *out_secret)
 {
     struct slice proof = slice_of(NULL, 0);
     struct text_policy *policy = device->policy;
@@ -189,7 +188,7 @@ struct slice wrap_task_seal(struct device *device)
         return slice_of(NULL, 0);
     }
     uint8_t secret[WRAP_KEY_BYTES];
-    const bool has_secret = secret_find(device, &message, secret);
+    const bool has_secret = wrap_secret_find(device, &message, secret);
     if (device->is_over) {
         return slice_of(NULL, 0);
     }
@@ -224,7 +223,7 @@ bool wrap_task_open(struct device *device)
                                     .body = task->body,
                                     .proof = task->proof};
     uint8_t secret[WRAP_KEY_BYTES];
-    const bool has_secret = secret_find(device, &change.message, secret);
+    const bool has_secret = wrap_secret_find(device, &change.message, secret);
     if (device->is_over) {
         return false;
     }

@@ -28,6 +28,9 @@ struct wrap_key {
 
 /* Writes WRAP_KEY_BYTES. False: the message's proof is missing or malformed. */
 bool wrap_secret_derive(struct slice proof, uint8_t *out_secret);
+/* The same for a message of the task's conversation. False: the device has no secret, or the task
+ * has failed. */
+bool wrap_secret_find(struct device *device, const struct id *message, uint8_t *out_secret);
 bool wrap_is(uint8_t kind, struct slice bytes);
 /* Writes content.size + WRAP_OVERHEAD_BYTES. */
 void wrap_write(const struct wrap_key *key, struct slice content, uint8_t *out);

@@ -29,6 +29,7 @@ static inline void write_check(const struct device *device, const struct ask *as
     } tables[] = {{"mls changes", conversation, 0},
                   {"mls parts", conversation, 0},
                   {"mls setbacks", conversation, 0},
+                  {"mls moderators", conversation, 0},
                   {"mls welcomes", partition, 0},
                   {"mls devices", user, 0},
                   {"mls packages", slice_of(device->credential, device->credential_size), 0},

@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #include <cmocka.h>
 #include <sodium.h>
@@ -32,6 +33,7 @@ struct entry {
         char name[COLUMBA_ROW_COLUMN_NAME_MAX_BYTES + 1];
         uint8_t *value;
         size_t size;
+        uint64_t stamp;
     } columns[COLUMNS_MAX];
     size_t column_count;
 };
@@ -57,6 +59,13 @@ static uint64_t members_version;
 static uint32_t retention_s;
 static bool has_more_members;               /* or so the nodes say */
 static unsigned world_asked[ASK_INBOX + 1]; /* questions that were carried out */
+
+static uint64_t clock_looks; /* world_now_s */
+
+static inline uint64_t world_unix_ms(void)
+{
+    return ((uint64_t)time(NULL) + clock_looks) * 1000;
+}
 
 static inline uint8_t *copy_of(const void *bytes, size_t size)
 {
@@ -123,6 +132,7 @@ static inline void row_put(const struct columba_row_write *write)
         snprintf(entry->columns[j].name, sizeof(entry->columns[j].name), "%s", column->name);
         entry->columns[j].value = copy_of(column->value, column->value_bytes);
         entry->columns[j].size = column->value_bytes;
+        entry->columns[j].stamp = world_unix_ms() << 16;
         entry->column_count += j == entry->column_count;
     }
 }
@@ -143,7 +153,8 @@ static inline void row_answer(const struct entry *entry, const char *const *name
         answer_columns[at][count] =
             (struct columba_row_column){.name = entry->columns[i].name,
                                         .value = entry->columns[i].value,
-                                        .value_bytes = entry->columns[i].size};
+                                        .value_bytes = entry->columns[i].size,
+                                        .stamp = entry->columns[i].stamp};
         count += name_count == 0 || strcmp(names[0], entry->columns[i].name) == 0;
     }
     answer_rows[at] = (struct columba_row){.row = entry->row,

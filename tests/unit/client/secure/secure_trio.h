@@ -118,6 +118,7 @@ static inline struct doing say_try(struct device *device)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 /* The other files of the program: each runs its tests, and says how many have failed. */
+int test_secure_acts(void);
 int test_secure_apart(void);
 int test_secure_audience(void);
 int test_secure_commits(void);

@@ -31,7 +31,6 @@
 #include "tests/unit/client/secure/secure_asks.h"
 #include "tests/unit/client/secure/secure_nodes.h"
 
-static uint64_t clock_looks;           /* world_now_s */
 static const char *world_conversation; /* of the tasks that begin now */
 static char folder[64];
 static uint64_t ids;

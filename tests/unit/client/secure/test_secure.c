@@ -491,6 +491,7 @@ static void a_device_that_was_put_out_deletes_nothing(void **state)
     delete (laptop, one);
     assert_true(forget(bob, one, "ann")->is_proven);
     assert_string_equal(person_do(ann, people_unlink, "laptop", NULL).said, "");
+    clock_looks += 60;
     delete (laptop, two);
     assert_int_equal(forget(bob, two, "ann")->problem, ERR_WRONG_KEY);
     device_close(laptop);
@@ -513,7 +514,7 @@ static bool takes_as_hidden(struct device *device, size_t number)
     return doing.task.is_proven;
 }
 
-static void a_message_is_hidden_by_a_device_that_its_user_still_has(void **state)
+static void a_message_is_hidden_only_by_a_linked_device(void **state)
 {
     (void)state;
     struct device *laptop = linked(ann, "laptop");
@@ -528,9 +529,10 @@ static void a_message_is_hidden_by_a_device_that_its_user_still_has(void **state
     }
     assert_false(takes_as_hidden(ann, one));
     hide(laptop, one);
-    hide(laptop, two);
     assert_true(takes_as_hidden(ann, one));
     assert_string_equal(person_do(ann, people_unlink, "laptop", NULL).said, "");
+    clock_looks += 60;
+    hide(laptop, two);
     assert_false(takes_as_hidden(ann, two));
     device_close(laptop);
 }
@@ -746,7 +748,7 @@ int main(void)
         TEST(a_text_that_is_kept_passes_for_nothing_else),
         TEST(a_device_forgets_what_its_sender_has_deleted_and_nothing_else),
         TEST(a_device_that_was_put_out_deletes_nothing),
-        TEST(a_message_is_hidden_by_a_device_that_its_user_still_has),
+        TEST(a_message_is_hidden_only_by_a_linked_device),
         TEST(who_may_claim_no_more_adds_by_the_last_resort),
         TEST(a_broken_package_keeps_nobody_out),
         TEST(a_device_without_any_good_package_keeps_no_other_out),
@@ -757,8 +759,9 @@ int main(void)
         TEST(a_withheld_commit_is_told_and_taken_later),
     };
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
-    return failed + test_secure_apart() + test_secure_commits() + test_secure_keeping() +
-           test_secure_lies() + test_secure_questions() + test_secure_rosters() +
-           test_secure_tables() + test_secure_turns() + test_secure_withheld() +
-           test_secure_moves() + test_secure_joins() + test_secure_audience();
+    return failed + test_secure_acts() + test_secure_apart() + test_secure_commits() +
+           test_secure_keeping() + test_secure_lies() + test_secure_questions() +
+           test_secure_rosters() + test_secure_tables() + test_secure_turns() +
+           test_secure_withheld() + test_secure_moves() + test_secure_joins() +
+           test_secure_audience();
 }

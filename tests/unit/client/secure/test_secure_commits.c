@@ -638,7 +638,7 @@ static void a_deletion_holds_for_its_message_and_with_its_whole_signature(void *
             assert_int_equal(doing.task.is_proven, lie == 3);
             assert_true(lie == 3 || strstr(doing.task.problem_text,
                                            is_hiding ? "this user deleted it"
-                                                     : "the sender's current devices") != NULL);
+                                                     : "the sender's linked devices") != NULL);
         }
         assert_string_equal(refusals_of(reader), "00000100");
     }
