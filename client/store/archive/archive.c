@@ -12,13 +12,11 @@
 #include "client/store/archive/archive_key.h"
 #include "client/store/archive/opened.h"
 
-#define TABLE "mls history"
+#define TABLE ARCHIVE_TABLE
 #define FORMAT "2"
 /* While all entries have the first entry key, every release can read and write the archive. */
 #define FORMAT_UNROTATED "1"
 #define HEAD "" /* its one zero byte comes before all places */
-/* An idle store learns this late that another device has replaced or deleted the archive. */
-#define HEAD_EACH_MS (15u * 60u * 1000u)
 /* A device without an archive looks for an offer after pauses that double up to this. */
 #define OFFER_PAUSE_MAX_MS (60u * 1000u)
 
@@ -271,9 +269,8 @@ static void rows_delete(struct archive *archive)
 
 static void load(struct archive *archive);
 
-/* Into the archive's arena, in the place of the one before. */
-static enum columba_error entry_take(struct archive *archive, const struct columba_row *row,
-                                     struct archive_entry *out_entry)
+enum columba_error run_entry_open(struct archive *archive, const struct columba_row *row,
+                                  struct archive_entry *out_entry)
 {
     struct slice value;
     arena_reset(&archive->arena);
@@ -312,7 +309,7 @@ static void page_told(struct archive *archive, const struct columba_future *answ
     uint64_t loaded = 0, refused = 0;
     for (size_t i = 0; i < page->row_count; i++) {
         const struct columba_row *row = &page->rows[i];
-        const enum columba_error error = entry_take(archive, row, &entry);
+        const enum columba_error error = run_entry_open(archive, row, &entry);
         if (error == COLUMBA_OK) {
             archive_file_load(archive->store, &entry, archive->run.is_foreign, &archive->arena);
             opened_changes_release(archive->store, &entry.conversation, &entry.row.message);
@@ -449,7 +446,6 @@ static void save(struct archive *archive)
 #define OPENING key_read, key_follow, head_check, trust_check, old_copy_check, LOADING
 #define SAVING key_judge, successor_announce, entry_key_publish, head_raise, save, revision_raise
 #define DELETING snapshots_delete, rows_delete, key_forget, run_done
-#define CREATING key_make, head_put, key_keep_new, run_done
 
 /* Ends a step and its transaction. If `is_taken`, `steps` replace the run's remaining ones. */
 static void branch(struct archive *archive, bool is_taken, const archive_step *steps)
@@ -492,11 +488,13 @@ static void gap_close(struct archive *archive)
     branch(archive, has_gap && archive->run.future != NULL, steps);
 }
 
-/* A new archive gets only what the store has, so the store first takes what it lacks of the old. */
+/* The store first takes what it lacks of the old archive, and what only its snapshots open. */
 static void predecessor_drain(struct archive *archive)
 {
-    static const archive_step steps[] = {key_read, key_follow,      old_copy_check, revision_check,
-                                         load,     archive_recover, CREATING};
+    static const archive_step steps[] = {
+        key_read, key_follow,       old_copy_check,       revision_check,
+        load,     archive_recover,  predecessor_remember, key_make,
+        head_put, predecessor_copy, key_keep_new,         run_done};
     branch(archive, archive_file_state(run_file_begin(archive, DATABASE_READ)).has_key, steps);
 }
 
@@ -509,7 +507,7 @@ static void old_copy_load(struct archive *archive)
 /* The caller has given the key that an old copy has lacked. */
 static void old_copy_merge(struct archive *archive)
 {
-    static const archive_step steps[] = {load, archive_recover_foreign, DELETING};
+    static const archive_step steps[] = {load, hidings_apply, archive_recover_foreign, DELETING};
     struct run *run = &archive->run;
     run->is_foreign = old_copy_needs(run_file_begin(archive, DATABASE_READ), &run->keys);
     branch(archive, run->is_foreign, steps);
@@ -518,7 +516,7 @@ static void old_copy_merge(struct archive *archive)
 /* The store keeps its own archive, and later saves there what the other one has added. */
 static void merge_branch(struct archive *archive)
 {
-    static const archive_step steps[] = {load, archive_recover_foreign, load_done};
+    static const archive_step steps[] = {load, hidings_apply, archive_recover_foreign, load_done};
     if (archive->run.is_foreign) {
         archive->run.steps = steps;
     }
@@ -526,15 +524,17 @@ static void merge_branch(struct archive *archive)
 }
 
 /* A key that is given takes the place of the first step. */
-static const archive_step creating[] = {predecessor_drain, CREATING};
+static const archive_step creating[] = {predecessor_drain, key_make, head_put, key_keep_new,
+                                        run_done};
 static const archive_step joining[] = {key_take,    head_check, shared_compare, key_keep,
                                        trust_check, LOADING,    load_done};
 /* The store's next run loads it. */
 static const archive_step accepting[] = {key_offer_take, head_check, key_keep, run_done};
 static const archive_step recovering[] = {
-    NULL,        head_check,     key_compare, merge_branch,    key_keep_to_recover,
-    trust_check, old_copy_check, LOADING,     archive_recover, load_done};
-static const archive_step syncing[] = {OPENING,           SAVING,          gap_close,
+    NULL,        head_check,     key_compare, merge_branch,  key_keep_to_recover,
+    trust_check, old_copy_check, LOADING,     hidings_apply, archive_recover,
+    load_done};
+static const archive_step syncing[] = {OPENING,           lookup_run,      SAVING,  gap_close,
                                        recovery_continue, snapshots_renew, sync_end};
 static const archive_step catching_up[] = {archive_catch_up, run_done};
 static const archive_step forgetting[] = {key_read, recovery_key_erase, run_done};
@@ -563,6 +563,7 @@ static void archive_look(struct alarm *alarm)
     const struct archive_state state = archive_file_state(database);
     const bool has_gap = archive_file_last_checkpoint(database) > 0;
     const bool has_successor = successor_is_due(database);
+    const bool has_lookup = state.has_key && lookup_is_due(archive);
     if (database_end(database) != COLUMBA_OK || state.has_key || has_gap) {
         alarm_set(store->client, alarm, LOOK_EACH_MS);
     } else if (archive->awaits_offer) {
@@ -575,10 +576,11 @@ static void archive_look(struct alarm *alarm)
         return;
     }
     const uint64_t now_ms = library_now(store->client);
-    const bool has_work = state.has_key ? state.recovery != RECOVERY_NONE || has_successor ||
-                                              state.has_news || now_ms >= archive->head_due_ms ||
-                                              !has_caught_up(store, &state)
-                                        : archive->awaits_offer;
+    const bool has_work = state.has_key
+                              ? state.recovery != RECOVERY_NONE || has_successor || has_lookup ||
+                                    state.has_news || now_ms >= archive->head_due_ms ||
+                                    !has_caught_up(store, &state)
+                              : archive->awaits_offer;
     archive->has_tried_catch_up = has_gap && !(has_work && archive->has_tried_catch_up);
     if (archive->has_tried_catch_up) {
         archive->run.steps = catching_up;

@@ -11,6 +11,8 @@
  * A single round also serves for an archive that the store merges, and for the checkpoints that
  * this device has made at a gap (checkpoint.h).
  */
+#include <stdio.h>
+
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "client/mls/crypto/codec.h"
@@ -92,7 +94,8 @@ static bool conversation_next(struct archive *archive)
 
 /* ---- gathering ciphertexts ---- */
 
-/* Plain conversations may be huge. Without a sign of encryption, they cost one page. */
+/* Plain conversations may be huge. Without a sign of encryption, they cost one page and the
+ * question whether they have a group. */
 static void page_note(struct archive *archive, const struct message_history *page)
 {
     struct recovery_round *round = &archive->run.round;
@@ -104,6 +107,7 @@ static void page_note(struct archive *archive, const struct message_history *pag
         missed_note(archive->store, &round->read.conversation, &page->rows[i]);
     }
     round->has_more = page->more && (round->is_encrypted || !has_plain);
+    round->is_undecided = page->more && !round->has_more;
     round->read.before = page->next;
     if (!page->more) {
         database_do(
@@ -134,11 +138,38 @@ static void history_read(struct part *part, const struct message *answer)
     }
 }
 
+static void history_ask(struct archive *archive, const struct columba_future *previous);
+
+static void group_told(struct archive *archive, const struct columba_future *answer)
+{
+    struct recovery_round *round = &archive->run.round;
+    const enum columba_error_code code = answer->error.code;
+    round->has_more = code == COLUMBA_ERROR_OK && columba_future_cas(answer)->value != NULL;
+    round->is_encrypted = round->has_more;
+    history_ask(archive, code == COLUMBA_ERROR_NOT_A_MEMBER ? NULL : answer);
+}
+
+/* By its first commit: secure/device.h. */
+static void group_ask(struct archive *archive)
+{
+    char id[ID_TEXT_BYTES];
+    char name[sizeof("mls epoch  0") + ID_TEXT_BYTES];
+    id_to_text(&archive->run.round.read.conversation, id);
+    snprintf(name, sizeof(name), "mls epoch %s 0", id);
+    conversation_ask(archive, columba_cas_read(archive->store->client, name, &archive->run.call),
+                     group_told);
+}
+
 static void history_ask(struct archive *archive, const struct columba_future *previous)
 {
     struct recovery_round *round = &archive->run.round;
     if (previous != NULL) {
         error_note(round, previous);
+    }
+    if (round->is_undecided) {
+        round->is_undecided = false;
+        group_ask(archive);
+        return;
     }
     if (!round->has_more && round->is_for_snapshot) {
         replay_ask(archive);

@@ -10,6 +10,7 @@
 #include "client/store/archive/archive_file.h"
 #include "client/store/archive/missed.h"
 
+#define ARCHIVE_TABLE "mls history"
 /* In flight at once: enough to share the nodes' syncs, too few to hold up a chat. */
 #define WRITES_MAX 32u
 /* One transaction, during which nothing else happens. */
@@ -17,6 +18,8 @@
 /* A run asks for the head and the user's devices: not for every message. */
 #define LOOK_FIRST_MS 1000u
 #define LOOK_EACH_MS 10000u
+/* An idle store learns this late that another device has replaced or deleted the archive. */
+#define HEAD_EACH_MS (15u * 60u * 1000u)
 
 typedef void (*archive_step)(struct archive *archive);
 typedef void (*archive_heard)(struct archive *archive, const struct columba_future *answer);
@@ -41,6 +44,7 @@ struct recovery_round {
     struct message_history_read read;
     bool has_more;        /* of that conversation's history */
     bool is_encrypted;    /* there is a sign that it is */
+    bool is_undecided;    /* its newest page is plain, and older ones may not be */
     bool is_for_snapshot; /* only that history is read, for the snapshot that is open */
     bool survives_error;  /* of the question in flight */
     bool is_purge_deferred;
@@ -67,6 +71,11 @@ struct archive {
     struct recovery_key unread_key; /* from its creation until columba_archive_key; else zeros */
     bool awaits_offer;              /* the device that links this one may yet share an archive */
     uint32_t offer_pause_ms;
+    struct lookup {
+        uint64_t newest; /* of the unreadable messages that were looked up, by number */
+        uint64_t due_ms;
+        uint32_t pause_ms;
+    } lookup;
     struct run {
         const archive_step *steps;     /* that are left; NULL: there is no run */
         struct columba_future *future; /* NULL: nobody waits */
@@ -97,6 +106,14 @@ struct archive {
         bool is_quiet;         /* its error is not the archive's, because the store has none */
         enum escrow_origin origin;
         struct recovery_round round;
+        struct shared_keys predecessor;
+        uint64_t looked_up; /* lookup.c: down to this message, by number */
+        unsigned lookup_count;
+        struct hidings {
+            uint64_t number; /* of the conversation, in the store */
+            struct id conversation;
+            struct id message; /* of the row that was read last */
+        } hidings;
     } run;
 };
 
@@ -126,6 +143,28 @@ struct columba_row_range run_range(struct archive *archive, const char *table);
 struct columba_row_write run_write(struct archive *archive, const char *table, struct slice row);
 struct columba_future *run_put(struct archive *archive, const char *table, struct slice row,
                                struct slice value, uint32_t lifetime_s);
+
+/* archive.c, inside a transaction. Into the archive's arena, in the place of the one before. */
+enum columba_error run_entry_open(struct archive *archive, const struct columba_row *row,
+                                  struct archive_entry *out_entry);
+
+/* ---- hidings.c ---- */
+
+/* A step after a load: removes the messages that the user has deleted for themselves. */
+void hidings_apply(struct archive *archive);
+
+/* ---- lookup.c ---- */
+
+/* Inside a transaction. */
+bool lookup_is_due(struct archive *archive);
+/* A step: loads the entries of unreadable messages, if that is due or somebody waits. */
+void lookup_run(struct archive *archive);
+
+/* ---- predecessor.c ---- */
+
+/* Steps, before and after run.keys become those of a new archive. */
+void predecessor_remember(struct archive *archive);
+void predecessor_copy(struct archive *archive);
 
 /* ---- entry_keys.c ---- */
 

@@ -78,6 +78,16 @@ static inline int keys_end(void **state)
 
 #define ARCHIVE_TEST(test) cmocka_unit_test_setup_teardown(test, keys_begin, keys_end)
 
+static inline void device_is_replaced(void)
+{
+    device_closes();
+    columba_secure_close(world.open.secure);
+    files_remove("alice.keys");
+    files_remove("alice");
+    world.open.secure = keys_of("alice");
+    device_opens();
+}
+
 static inline uint64_t alice_says(const char *text)
 {
     uint64_t number;

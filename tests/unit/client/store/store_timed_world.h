@@ -668,5 +668,6 @@ int test_store_timed_client(void);
 int test_store_timed_keys(void);
 int test_store_timed_trouble(void);
 int test_store_timed_archive(void);
+int test_store_timed_recovery(void);
 
 #endif

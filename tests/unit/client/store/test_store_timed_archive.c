@@ -522,16 +522,6 @@ static void two_days_of_snapshots_are_kept_until_the_archive_is_deleted(void **s
     assert_int_equal(snapshot_count(), 0);
 }
 
-static void device_is_replaced(void)
-{
-    device_closes();
-    columba_secure_close(world.open.secure);
-    files_remove("alice.keys");
-    files_remove("alice");
-    world.open.secure = keys_of("alice");
-    device_opens();
-}
-
 static void a_failing_recovery_neither_stops_saving_nor_purges(void **state)
 {
     (void)state;
