@@ -71,6 +71,7 @@ if(NOT COLUMBA_SANITIZE)
     columba_cluster_test(device_chat LABELS heavy) # nor can Python load such a library
     columba_cluster_test(faults LABELS heavy)
     columba_cluster_test(on_call LABELS slow TIMEOUT 1200)
+    columba_cluster_test(past_acts LABELS heavy)
     columba_cluster_test(recovery LABELS heavy)
     columba_cluster_test(safe_defaults LABELS heavy)
     columba_cluster_test(recovery_model LABELS heavy TIMEOUT 1200)

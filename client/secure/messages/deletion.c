@@ -107,6 +107,21 @@ static void deletion_done(struct device *device, const struct answer *answer)
     task_finish(device);
 }
 
+static bool is_moderating(struct device *device)
+{
+    return !is_hiding(device) && !is_sender(device, device->user);
+}
+
+/* Only now: the signature of a member whom the nodes have rejected must not count. */
+static void deletion_accepted(struct device *device, const struct answer *answer)
+{
+    if (is_moderating(device)) {
+        moderator_announce(device, deletion_done);
+    } else {
+        deletion_done(device, answer);
+    }
+}
+
 static void deletion_ask(struct device *device, const struct answer *answer)
 {
     const struct task *task = device_task(device);
@@ -119,7 +134,7 @@ static void deletion_ask(struct device *device, const struct answer *answer)
                                              .message = task->message,
                                              .change = &task->change,
                                              .only_for_me = is_hiding(device)}},
-               deletion_done);
+               deletion_accepted);
 }
 
 static void deletion_sign(struct device *device)
@@ -134,8 +149,7 @@ static void deletion_sign(struct device *device)
         return;
     }
     uint8_t *tag = signature + crypto_sign_BYTES;
-    const bool has_tag = !is_hiding(device) && !is_sender(device, device->user) &&
-                         moderator_tag_make(device, key, tag);
+    const bool has_tag = is_moderating(device) && moderator_tag_make(device, key, tag);
     if (device->is_over) {
         return;
     }
@@ -161,16 +175,10 @@ static void deletion_sign(struct device *device)
                deletion_ask);
 }
 
-static void moderator_announced(struct device *device, const struct answer *answer)
-{
-    (void)answer;
-    deletion_sign(device);
-}
-
 static void moderator_located(struct device *device)
 {
     if (group_is_ours(device)) {
-        moderator_announce(device, moderator_announced);
+        deletion_sign(device);
     } else {
         task_fail(device, ERR_NOT_ALLOWED, NOT_IN_TEXT); /* no device would accept its signature */
     }

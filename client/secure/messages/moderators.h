@@ -7,9 +7,10 @@
  * message's secret (wrap.h). Only a reader of the message can make that, and anybody who has the
  * message can check it, however the group has changed since.
  *
- * A tombstone does not name the signer. So the signer adds a row to the table "mls moderators",
- * partition CONVERSATION: [message 16][user 16], with the column "by". Any member can change these
- * rows, and libraries before 0.7 write none, so readers also try today's admins.
+ * A tombstone does not name the signer. So once the nodes have accepted the deletion, the signer
+ * adds a row to the table "mls moderators", partition CONVERSATION: [message 16][user 16], with the
+ * column "by". Readers also try today's admins, because the row may be late, any member can change
+ * it, and libraries before 0.7 write none.
  */
 #ifndef COLUMBA_CLIENT_SECURE_MODERATORS_H
 #define COLUMBA_CLIENT_SECURE_MODERATORS_H

@@ -137,6 +137,19 @@ static void a_former_admin_deletes_nothing_from_after_leaving(void **state)
     assert_false(forgets(bob, later));
 }
 
+static void a_deletion_that_the_nodes_rejected_counts_for_nothing(void **state)
+{
+    (void)state;
+    const size_t message = say(ann, "kept");
+    hear(bob, message);
+    struct doing doing = {.task = {.message = sents[message].id, .change = next_id("bob")}};
+    doing_begin(bob, &doing, message_delete);
+    while (!doing.is_done) {
+        world_step_but(bob, bob->ask.type == ASK_DELETE ? ERR_NOT_THE_SENDER : COLUMBA_OK);
+    }
+    assert_false(forgets(ann, message));
+}
+
 /* ---- joiners ---- */
 
 static struct device *phone_replaced(struct device *phone)
@@ -254,6 +267,7 @@ int test_secure_acts(void)
         TEST(an_admins_deletion_holds_after_the_admin_has_left),
         TEST(so_does_that_of_a_member_who_could_not_read_the_message),
         TEST(a_former_admin_deletes_nothing_from_after_leaving),
+        TEST(a_deletion_that_the_nodes_rejected_counts_for_nothing),
         TEST(a_joiners_texts_are_read_after_the_phone_is_replaced),
         TEST(a_later_message_of_an_earlier_epoch_exposes_a_backdated_join),
         TEST(two_rotations_need_no_reset_and_alarm_nobody),
