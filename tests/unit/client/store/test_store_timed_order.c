@@ -154,7 +154,8 @@ static void a_file_of_format_12_keeps_its_state_until_the_inbox_corrects_it(void
     device_opens();
     membership_tell(HAPPENED_LEFT, 2);
     device_closes();
-    file_do("ALTER TABLE conversation DROP COLUMN recreation;"
+    file_do("DROP TRIGGER wanted_gone; DROP TABLE wanted; DROP TABLE approval;"
+            "ALTER TABLE conversation DROP COLUMN recreation;"
             "ALTER TABLE conversation DROP COLUMN history;"
             "ALTER TABLE conversation DROP COLUMN may_send;"
             "ALTER TABLE conversation DROP COLUMN may_add;"
