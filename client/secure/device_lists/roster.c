@@ -232,12 +232,33 @@ static void act_pass(struct roster *roster, struct slice act)
     roster->bytes.size += act.size;
 }
 
+/* Of the renewal that `acts` begin with, after `roster`; 0: they begin with none. */
+static size_t renewal_bytes(const struct roster *roster, struct slice acts)
+{
+    struct slice rest = acts;
+    struct roster_act act;
+    if (!roster_next_act(&rest, &act) || act.kind != ROSTER_BEGIN ||
+        device_with(roster, act.key) == NULL ||
+        device_with(roster, act.key) != roster_find(roster, act.name)) {
+        return 0;
+    }
+    for (size_t i = 0; i < roster->device_count; i++) {
+        const struct roster_act *listed = &roster->devices[i];
+        if (!roster_next_act(&rest, &act) || act.kind != ROSTER_ADD || act.at_ms != listed->at_ms ||
+            !slice_equal(act.key, listed->key) || !slice_equal(act.name, listed->name)) {
+            return 0;
+        }
+    }
+    return acts.size - rest.size;
+}
+
 const char *roster_read(struct slice user, struct slice bytes, const struct roster_judge *judge,
                         struct roster *out)
 {
     struct slice rest = bytes;
     struct roster_act act;
     const char *unvouched = NULL; /* of the last beginning: it has put out all before */
+    size_t renewal_left = 0;
     roster_start(user, bytes, out);
     while (rest.size > 0) {
         const uint8_t *begin = rest.data;
@@ -253,8 +274,11 @@ const char *roster_read(struct slice user, struct slice bytes, const struct rost
             bool is_taken = judge->is_confirmed || out->bytes.size < judge->known_bytes;
             const char *flaw = beginning_check(user, out, &act, one, judge);
             unvouched = is_taken ? NULL : flaw;
+            renewal_left = renewal_bytes(out, slice_of(begin, one.size + rest.size));
         }
-        if (!act_apply(out, &act)) {
+        if (renewal_left > 0) {
+            renewal_left -= one.size; /* each device keeps the act that says who linked it */
+        } else if (!act_apply(out, &act)) {
             return "it has more devices than a user can have";
         }
         act_pass(out, one);
@@ -287,26 +311,6 @@ const char *roster_follow(struct slice user, struct slice known, struct slice sh
     }
     return shown.size < known.size ? "it is older than a list seen before"
                                    : "it conflicts with a list seen before";
-}
-
-/* Of the renewal that `acts` begin with, after `roster`; 0: they begin with none. */
-static size_t renewal_bytes(const struct roster *roster, struct slice acts)
-{
-    struct slice rest = acts;
-    struct roster_act act;
-    if (!roster_next_act(&rest, &act) || act.kind != ROSTER_BEGIN ||
-        device_with(roster, act.key) == NULL ||
-        device_with(roster, act.key) != roster_find(roster, act.name)) {
-        return 0;
-    }
-    for (size_t i = 0; i < roster->device_count; i++) {
-        const struct roster_act *listed = &roster->devices[i];
-        if (!roster_next_act(&rest, &act) || act.kind != ROSTER_ADD || act.at_ms != listed->at_ms ||
-            !slice_equal(act.key, listed->key) || !slice_equal(act.name, listed->name)) {
-            return 0;
-        }
-    }
-    return acts.size - rest.size;
 }
 
 bool roster_next_change(struct roster_walk *walk, struct roster_act *out)

@@ -246,6 +246,7 @@ static void two_rotations_need_no_reset_and_alarm_nobody(void **state)
     person_do(stranger, people_tell, "dora", NULL);
     assert_true(known_read(stranger, slice_of_text("dora"), &known));
     assert_int_equal(known.roster.device_count, 2);
+    assert_int_equal(known.roster.devices[0].kind, ROSTER_BEGIN);
     assert_true(known_had(stranger, slice_of_text("dora"),
                           mls_identity_signature_key(sold->identity))); /* as reports need */
     person_do(friend, people_tell, "dora", NULL);
