@@ -72,7 +72,7 @@ static void a_merge_brings_back_no_hidden_message(void **state)
     (void)state;
     char earlier[sizeof(key)];
     archived_message(false);
-    strcpy(earlier, key);
+    memcpy(earlier, key, sizeof(key));
     archive_begins();
     OK(columba_store_delete(store, message_at(1)->number, true));
     settle();
