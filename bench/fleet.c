@@ -130,7 +130,8 @@ void fleet_open(struct fleet *fleet, struct fleet_device *device, enum fleet_sid
     char path[PATH_MAX];
     struct columba_error_info error;
     snprintf(path, sizeof(path), "%s/%s-%s", fleet->folder, user, name);
-    const struct columba_secure_new open = {.path = path, .user = user, .device = name};
+    const struct columba_secure_new open = {
+        .path = path, .user = user, .device = name, .flags = COLUMBA_SECURE_PLAIN_FILE};
     *device = (struct fleet_device){.fleet = fleet, .side = side};
     device->secure = columba_secure_open(fleet->clients.each[side], &open, &error);
     if (device->secure == NULL) {

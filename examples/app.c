@@ -58,7 +58,7 @@ static struct columba_store *store_open(struct columba_client *client,
     const struct columba_secure_new key_file = {
         .path = "store.keys", .user = user, .passphrase = passphrase};
     struct columba_secure *keys = columba_secure_open(client, &key_file, &error);
-    if (keys == NULL) { /* without keys, the store would send unencrypted */
+    if (keys == NULL) {
         fail("keys", error.text);
     }
     const struct columba_store_new store_file = {

@@ -3,6 +3,7 @@
  * come since it ran last, and sends a text if one is given. Its keys are in FILE.
  *
  *     cc secure.c $(pkg-config --cflags --libs columba) -o secure
+ *     export APP_PASSPHRASE=…                                    # encrypts FILE
  *     COLUMBA_IDENTITY=bob.user ./secure bob.keys bob garden     # now others can write to him
  *     COLUMBA_IDENTITY=ann.user ./secure ann.keys ann garden "Are the plums ripe?"
  *     COLUMBA_IDENTITY=bob.user ./secure bob.keys bob garden "Come and see"
@@ -86,7 +87,8 @@ int main(int argc, char **argv)
     struct columba_client *client = columba_client_create(options, &error);
     columba_options_destroy(options);
 
-    const struct columba_secure_new open = {.path = argv[1], .user = argv[2]};
+    const struct columba_secure_new open = {
+        .path = argv[1], .user = argv[2], .passphrase = getenv("APP_PASSPHRASE")};
     struct columba_secure *device = client ? columba_secure_open(client, &open, &error) : NULL;
     if (device == NULL) {
         fprintf(stderr, "%s\n", error.text);

@@ -1,6 +1,7 @@
 /*
  * A conversation kept on this device: shown at once, also without a node in reach, and followed
  * from then on. A text that is given is sent now, or the next time that a node can be reached.
+ * Nothing is encrypted here: app.c is the start for an application.
  *
  *     cc store.c $(pkg-config --cflags --libs columba) -o store
  *     ./store alice.columba alice garden "Hello from C"
@@ -55,7 +56,10 @@ int main(int argc, char **argv)
     }
     struct columba_error_info error = {.code = COLUMBA_ERROR_OK};
     struct columba_client *client = columba_client_create(options, &error);
-    const struct columba_store_new open = {.path = argv[1], .user = argv[2]};
+    const struct columba_store_new open = {.path = argv[1],
+                                           .user = argv[2],
+                                           .flags = COLUMBA_STORE_WITHOUT_KEYS |
+                                                    COLUMBA_STORE_PLAIN_FILE};
     struct columba_store *store = columba_store_open(client, &open, &error);
     struct columba_list *garden = columba_store_messages(store, argv[3], 20);
     if (text != NULL && garden != NULL) {

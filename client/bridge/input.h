@@ -82,6 +82,7 @@ struct input_push {
     X(passphrase, "passphrase", TEXT)                                                              \
     X(path, "path", TEXT)                                                                          \
     X(pinned, "pinned", FLAG)                                                                      \
+    X(plain_files, "plainFiles", FLAG)                                                             \
     X(progress, "progress", FLAG)                                                                  \
     X(push, "push", PUSH)                                                                          \
     X(reaction, "reaction", TEXT)                                                                  \

@@ -99,12 +99,14 @@ static bool files_open(struct bridge_call *call, const uint8_t *key)
         return false;
     }
     snprintf(path, path_bytes, "%s/store.keys", call->input.folder.text);
-    const struct columba_secure_new keys = {.path = path,
-                                            .user = bridge->user,
-                                            .device = bridge->device,
-                                            .store_key = key,
-                                            .passphrase = passphrase,
-                                            .allows_moderation = call->input.allow_moderation.flag};
+    const struct columba_secure_new keys = {
+        .path = path,
+        .user = bridge->user,
+        .device = bridge->device,
+        .store_key = key,
+        .passphrase = passphrase,
+        .allows_moderation = call->input.allow_moderation.flag,
+        .flags = call->input.plain_files.flag ? COLUMBA_SECURE_PLAIN_FILE : 0};
     const bool is_reader = call->input.read_only.flag;
     if (is_reader) {
         client_forbid_writes(bridge->client->core);

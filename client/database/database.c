@@ -122,6 +122,13 @@ bool database_file_ready(const char *path, bool makes)
     return host_file_is_writable(path);
 }
 
+bool database_file_is_new(const char *path)
+{
+    struct stat about;
+    return lstat(path, &about) != 0 ? errno == ENOENT
+                                    : S_ISREG(about.st_mode) && about.st_size == 0;
+}
+
 static bool handle_open(struct database *database, const char *path)
 {
     const char *vfs = database->vault != NULL ? database->vault->name : NULL;

@@ -55,6 +55,8 @@ struct database {
 /* It is no link, and can be read and written. `makes`: where there is none an empty one is made,
  * for its owner only; SQLite would make it readable for everybody. False: errno says why. */
 bool database_file_ready(const char *path, bool makes);
+/* It is missing or empty, so opening it decides whether it is encrypted. */
+bool database_file_is_new(const char *path);
 /* `path` is the caller's and outlives it. `secret` may be NULL; an empty file is sealed with it.
  * False: database->error says why. To be closed either way. */
 bool database_open(struct database *database, const char *path, bool is_read_only,

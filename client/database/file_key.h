@@ -27,6 +27,10 @@ struct file_secret {
     const char *passphrase;
 };
 
+#define FILE_SECRET_MISSING_TEXT                                                                   \
+    "a new device needs a store key or a passphrase; to leave its files unencrypted, set "         \
+    "plainFiles (plain_files in Python, the flag PLAIN_FILE in C)"
+
 static inline bool file_secret_is_given(const struct file_secret *secret)
 {
     return secret != NULL && (secret->key != NULL || secret->passphrase != NULL);

@@ -7,7 +7,8 @@
  * from any other; keys, groups and their changes are the library's affair:
  *
  *     struct columba_secure *secure = columba_secure_open(
- *         client, &(struct columba_secure_new){.path = "alice.keys", .user = "alice"}, &error);
+ *         client, &(struct columba_secure_new){.path = "alice.keys", .user = "alice",
+ *                                              .passphrase = secret}, &error);
  *     struct columba_session *session = columba_secure_session(secure);
  *     columba_secure_send(secure, &(struct columba_message_send){.to = "garden", .body = "hello",
  *                                                                .body_bytes = 5}, NULL);
@@ -39,8 +40,8 @@
  * is under way then is not repeated (NOT_ALLOWED, outcome unknown). Names, titles and columns
  * (columba_set_column) always do.
  *
- * The file holds the device's keys, readable for its owner only (mode 0600), and encrypted if it is
- * given a store key or a passphrase. An old copy that is put back is noticed by a count at the
+ * The file holds the device's keys, readable for its owner only (mode 0600), and encrypted with
+ * its store key or passphrase. An old copy that is put back is noticed by a count at the
  * nodes: the device says so (COLUMBA_SESSION_DEVICES), and takes new keys in each conversation
  * before it sends there. One process at a time has it open.
  *
@@ -63,26 +64,30 @@ extern "C" {
 
 struct columba_secure;
 
+/* A new file may do without a store key and a passphrase. Whoever can read it then has the keys. */
+#define COLUMBA_SECURE_PLAIN_FILE 1
+
 struct columba_secure_new {
     size_t size;      /* 0, or sizeof */
     const char *path; /* of the file; its folder must be there */
     const char *user; /* whose device it is */
     /* NULL: the name in the client's JWT, or else the file's; a new file gets a random one. */
     const char *device;
-    /* What the file is sealed with, as in columba_store_new; both NULL: it is not. */
+    /* What the file is sealed with, as in columba_store_new. A new file needs one of them. */
     const uint8_t *store_key; /* COLUMBA_KEY_BYTES */
     const char *passphrase;
     /* The device accepts unsigned deletions, so that a backend can remove encrypted messages
      * (columba_message_remove). Whoever runs the nodes then can too. */
     bool allows_moderation;
+    uint64_t flags; /* COLUMBA_SECURE_PLAIN_FILE */
 };
 
 /* Makes the file where there is none. Others can let the device into conversations as soon as its
  * session has given a page. NULL on failure, with the reason in out_error (which may
- * be NULL): INVALID (a name), IO, DISK_FULL, IN_USE (another process has it open), WRONG_STORE
- * (another user's or device's file, or none of this kind), WRONG_CLUSTER (it was used with
- * the identity of another one), NEWER_FORMAT, OLDER_FORMAT (nothing
- * reads it any more), WRONG_KEY (not what it is sealed with), CORRUPT, NO_MEMORY. */
+ * be NULL): INVALID (a name, no secret), IO, DISK_FULL, IN_USE (another process has it open),
+ * WRONG_STORE (another user's or device's file, or none of this kind), WRONG_CLUSTER (it was used
+ * with the identity of another one), NEWER_FORMAT, OLDER_FORMAT (nothing reads it any more),
+ * WRONG_KEY (not what it is sealed with), CORRUPT, NO_MEMORY. */
 COLUMBA_API struct columba_secure *columba_secure_open(struct columba_client *client,
                                                        const struct columba_secure_new *open,
                                                        struct columba_error_info *out_error);

@@ -20,8 +20,6 @@
  *         columba_dispatch(client, -1);
  *     }
  *
- * Without `secure`, it sends what the nodes can read; see Secrets, below.
- *
  * The store is one SQLite file, which columba_store_open makes where there is none. From then on it
  * works inside columba_dispatch, without a call: it listens as a device of its user (a
  * columba_session of its own: make no other with this device's name), keeps what comes, fetches
@@ -69,7 +67,7 @@
  * written to like all others once the store is opened with the device's keys:
  *
  *     const struct columba_store_new open = {
- *         .path = "alice.columba", .user = "alice", .device = "laptop", .secure = secure};
+ *         .path = "alice.columba", .user = "alice", .passphrase = secret, .secure = secure};
  *     struct columba_store *store = columba_store_open(client, &open, &error);
  *
  * A text leaves the keys' file only after it is here, and the keys that opened it are used up with
@@ -107,6 +105,11 @@ struct columba_secure; /* columba_secure.h */
 /* With `secure`: writes without encryption where the nodes report the setting PLAIN, unless this
  * device knows the conversation as encrypted. Lying nodes can then read a new conversation. */
 #define COLUMBA_STORE_TRUSTS_PLAIN 1
+/* A new file may do without `secure`. The nodes can then read what the store sends. */
+#define COLUMBA_STORE_WITHOUT_KEYS 2
+/* A new file may do without a store key and a passphrase. Not needed with an unencrypted `secure`.
+ */
+#define COLUMBA_STORE_PLAIN_FILE 4
 
 struct columba_store_new {
     size_t size;      /* 0, or sizeof */
@@ -132,13 +135,13 @@ struct columba_store_new {
     /* The keys of the same user and device, on the same client: everything that is sent is
      * encrypted from device to device, and what comes so is opened. Its
      * session is the store's. A file that was opened with them once is written with them only
-     * (INVALID). NULL: none, and nothing is encrypted from device to device. */
+     * (INVALID). NULL: none, for which a new file needs COLUMBA_STORE_WITHOUT_KEYS. */
     struct columba_secure *secure;
     /* What the file is sealed with: COLUMBA_KEY_BYTES random bytes (from the system's key ring,
      * say), or a passphrase, byte for byte (Argon2id: the call blocks a moment, and takes 64 MiB).
      * Neither is kept. Both NULL: it is not sealed, which is INVALID if the file of `secure` is
-     * sealed. A file keeps to what it was made with, until columba_reseal. What was altered is
-     * CORRUPT when it is read, and stops the store. */
+     * sealed; see COLUMBA_STORE_PLAIN_FILE. A file keeps to what it was made with, until
+     * columba_reseal. What was altered is CORRUPT when it is read, and stops the store. */
     const uint8_t *store_key;
     const char *passphrase;
     /* With `secure`: where all that this file has seen of a conversation was plain, as of one that
@@ -147,15 +150,15 @@ struct columba_store_new {
      * make a new one look plain by forging its first message: show is_encrypted to whoever writes.
      */
     bool leaves_plain;
-    uint64_t flags; /* COLUMBA_STORE_TRUSTS_PLAIN */
+    uint64_t flags; /* COLUMBA_STORE_TRUSTS_PLAIN, _WITHOUT_KEYS, _PLAIN_FILE */
 };
 
 /* NULL on failure, with the reason in out_error (which may be NULL), and the file as it was:
- * INVALID (a name, a path); IO (no such folder, no right to it); DISK_FULL; IN_USE (another process
- * has it open); WRONG_STORE (another user's or device's, or no store of Columba); WRONG_CLUSTER (it
- * was used with the identity of another one, and can only be read: is_read_only); NEWER_FORMAT,
- * OLDER_FORMAT; WRONG_KEY (not what it is sealed with, or it is not sealed); CORRUPT (the text says
- * what to do); NO_MEMORY. */
+ * INVALID (a name, a path, no keys, no secret); IO (no such folder, no right to it); DISK_FULL;
+ * IN_USE (another process has it open); WRONG_STORE (another user's or device's, or no store of
+ * Columba); WRONG_CLUSTER (it was used with the identity of another one, and can only be read:
+ * is_read_only); NEWER_FORMAT, OLDER_FORMAT; WRONG_KEY (not what it is sealed with, or it is not
+ * sealed); CORRUPT (the text says what to do); NO_MEMORY. */
 COLUMBA_API struct columba_store *columba_store_open(struct columba_client *client,
                                                      const struct columba_store_new *open,
                                                      struct columba_error_info *out_error);

@@ -662,6 +662,15 @@ static bool secure_take(struct held_file *held, struct columba_error_info *out_e
     return true;
 }
 
+static const char *secret_refusal(const struct columba_secure_new *open)
+{
+    if (open->flags > COLUMBA_SECURE_PLAIN_FILE) {
+        return "flags has a bit that this version of the library does not know";
+    }
+    const bool is_decided = open->store_key != NULL || open->passphrase != NULL || open->flags != 0;
+    return !is_decided && database_file_is_new(open->path) ? FILE_SECRET_MISSING_TEXT : NULL;
+}
+
 static struct columba_secure *secure_open(struct columba_client *client,
                                           const struct columba_secure_new *given, bool is_shared,
                                           struct columba_error_info *out_error)
@@ -674,6 +683,7 @@ static struct columba_secure *secure_open(struct columba_client *client,
     if (refusal == NULL && (open.path == NULL || open.path[0] == '\0')) {
         refusal = "a device needs a path, a user and a name";
     }
+    refusal = refusal != NULL ? refusal : secret_refusal(&open);
     if (refusal != NULL) {
         error_fill(error, ERR_INVALID, "%s", refusal);
         return NULL;

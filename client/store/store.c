@@ -273,6 +273,30 @@ static bool store_take(struct held_file *held, struct columba_error_info *out_er
 
 /* ---- open and close ---- */
 
+constexpr uint64_t KNOWN_FLAGS =
+    COLUMBA_STORE_TRUSTS_PLAIN | COLUMBA_STORE_WITHOUT_KEYS | COLUMBA_STORE_PLAIN_FILE;
+
+/* With keys, their file has answered both questions. */
+static bool creation_check(const struct columba_store_new *open,
+                           struct columba_error_info *out_error)
+{
+    if (open->is_read_only || open->secure != NULL || !database_file_is_new(open->path)) {
+        return true;
+    }
+    if ((open->flags & COLUMBA_STORE_WITHOUT_KEYS) == 0) {
+        error_fill(out_error, ERR_INVALID,
+                   "a new store needs the device's keys as `secure`; to send what the nodes can "
+                   "read, set the flag COLUMBA_STORE_WITHOUT_KEYS");
+        return false;
+    }
+    if (open->store_key == NULL && open->passphrase == NULL &&
+        (open->flags & COLUMBA_STORE_PLAIN_FILE) == 0) {
+        error_fill(out_error, ERR_INVALID, FILE_SECRET_MISSING_TEXT);
+        return false;
+    }
+    return true;
+}
+
 static bool arguments_check(const struct columba_client *client,
                             const struct columba_store_new *open,
                             struct columba_error_info *out_error)
@@ -297,7 +321,8 @@ static bool arguments_check(const struct columba_client *client,
         return false;
     }
     return name_check("user", open->user, out_error) &&
-           (open->device == NULL || name_check("device", open->device, out_error));
+           (open->device == NULL || name_check("device", open->device, out_error)) &&
+           creation_check(open, out_error);
 }
 
 struct columba_store *columba_store_open(struct columba_client *client,
@@ -309,7 +334,7 @@ struct columba_store *columba_store_open(struct columba_client *client,
     struct columba_store_new open;
     const char *refusal = library_refusal(client);
     refusal = refusal != NULL ? refusal : arguments_take(given, &open, sizeof(open));
-    if (refusal == NULL && open.flags > COLUMBA_STORE_TRUSTS_PLAIN) {
+    if (refusal == NULL && (open.flags & ~KNOWN_FLAGS) != 0) {
         refusal = "flags has a bit that this version of the library does not know";
     }
     if (refusal != NULL) {

@@ -16,6 +16,18 @@ release_extract() {
     "$compat/release" --extract "$released" "$@" || exit
 }
 
+# allow_plain_files: the changelog's step for the extracted examples that create a device without a secret.
+allow_plain_files() {
+    must sed -i '/_store_new open/,/;/s/};/, .flags = COLUMBA_STORE_WITHOUT_KEYS | COLUMBA_STORE_PLAIN_FILE};/' \
+        "$released/examples/store.c"
+    must sed -i '/_secure_new open/,/;/s/};/, .flags = COLUMBA_SECURE_PLAIN_FILE};/' "$released/examples/secure.c"
+    find "$released" -type f \( -name '*.md' -o -name '*.py' -o -name '*.kt' \) -exec sed -i -E \
+        -e 's/(columba\.(Async)?Device\([^,]+, [^,]+),/\1, plain_files=True,/' \
+        -e 's/openDevice\(\{ /&plainFiles: true, /' \
+        -e 's/DeviceOptions\(File\("\w+"\), url\) \{ \w+ \}/&.apply { plainFiles = true }/' {} + ||
+        fail "cannot edit the release's files"
+}
+
 # compile SOURCES BUILD OUTPUT ARGUMENT…: against the headers and libraries of that tree. Warnings fail.
 compile() {
     local sources=$1 build=$2 output=$3

@@ -12,7 +12,10 @@ public class FromJava {
 
     public static void main(String[] arguments) throws Exception {
         var maxOptions = new DeviceOptions(new File("max"), arguments[0], () -> arguments[2]);
-        try (var bot = new FutureDevice(new DeviceOptions(new File("bot"), arguments[0], () -> arguments[1]));
+        var botOptions = new DeviceOptions(new File("bot"), arguments[0], () -> arguments[1]);
+        maxOptions.setPlainFiles(true);
+        botOptions.setPlainFiles(true);
+        try (var bot = new FutureDevice(botOptions);
              var max = new FutureDevice(maxOptions)) {
             bot.connect().join();
             bot.setProfile("Echo").join();

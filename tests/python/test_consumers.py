@@ -55,7 +55,8 @@ def test_tasks_divide_the_messages(cluster: Cluster, tmp_path: Path) -> None:
         return message.text
 
     async def main() -> None:
-        async with columba.AsyncDevice("tasks", tmp_path, encrypted=False, timeout=60) as bot:
+        async with columba.AsyncDevice("tasks", tmp_path, encrypted=False, timeout=60,
+                                       plain_files=True) as bot:
             await bot.connect()
             for text in "12":
                 cluster.client("feeder").send(text, to_user="tasks")

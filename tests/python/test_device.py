@@ -92,7 +92,8 @@ def test_restarts_lose_nothing(cluster, tmp_path, unreachable):
     token, sam = cluster.token("rob"), cluster.device("sam")
 
     def rob(**options):
-        return columba.Device("rob", tmp_path, token=token, **{"timeout": 60, **options})
+        return columba.Device("rob", tmp_path, token=token,
+                              plain_files=True, **{"timeout": 60, **options})
 
     with rob() as device:
         device.connect()
@@ -120,7 +121,8 @@ def test_replies_to_queued_messages_keep_their_reference(cluster, tmp_path, unre
     token, reader = cluster.token(user), cluster.device(f"reader-{encrypted}")
 
     def writer(**options):
-        return columba.Device(user, tmp_path, token=token, encrypted=encrypted, **options)
+        return columba.Device(user, tmp_path, token=token, encrypted=encrypted,
+                              plain_files=True, **options)
 
     with writer(timeout=60) as device:
         device.connect()
@@ -156,7 +158,7 @@ def test_plain_messages_need_consent(cluster, eventually, caplog):
 
 def test_a_plain_device_fetches_history(cluster, tmp_path):
     cluster.client("hal").send("old", to_user="hana")
-    with columba.Device("hana", tmp_path, encrypted=False, timeout=60) as device:
+    with columba.Device("hana", tmp_path, encrypted=False, timeout=60, plain_files=True) as device:
         history = device.history(columba.direct("hal", "hana"), fetch=True)
         assert [(m.text, m.state) for m in history] == [("old", "received")]
         with pytest.raises(columba.Error, match="UNKNOWN_CONVERSATION"):
@@ -269,7 +271,7 @@ def test_closing_ends_waiting_threads_and_tasks(cluster, tmp_path):
     assert waiting.exception().code == "CANCELLED"
 
     async def main():
-        async with columba.AsyncDevice("wes", tmp_path, timeout=60) as device:
+        async with columba.AsyncDevice("wes", tmp_path, timeout=60, plain_files=True) as device:
             task = asyncio.create_task(device.receive())
             await device.connect()
             with pytest.raises(columba.Error, match="TIMEOUT"):

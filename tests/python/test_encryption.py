@@ -19,7 +19,8 @@ def device(cluster, tmp_path, room):
         def open_device(name, **options):
             user = f"{name} of {room}"
             opened = stack.enter_context(columba.Device(
-                user, tmp_path / name, token=cluster.token(user), timeout=60, **options))
+                user, tmp_path / name, token=cluster.token(user), timeout=60,
+                plain_files=True, **options))
             opened.connect()
             return opened
 
@@ -250,5 +251,5 @@ def test_an_erasure_reaches_a_left_group(cluster, device, room, eventually, tmp_
     assert ben.search("forget")
     ben.close()  # until the nodes no longer know the name
     cluster.client().erase_user(eve.user, messages=True)
-    with columba.Device(ben.user, tmp_path / "ben", allow_moderation=True) as ben:
+    with columba.Device(ben.user, tmp_path / "ben", allow_moderation=True, plain_files=True) as ben:
         eventually(lambda: not ben.search("forget"))

@@ -15,7 +15,8 @@ def running(example, folder, token):
     # A test runner in the background passes on an ignored SIGINT.
     command = ["env", "--default-signal=INT", sys.executable,
                ROOT / "bindings/python/examples" / example]
-    with subprocess.Popen(command, cwd=folder, env=os.environ | {"BOT_TOKEN": token},
+    secrets = {"BOT_TOKEN": token, "BOT_PASSPHRASE": "secret"}
+    with subprocess.Popen(command, cwd=folder, env=os.environ | secrets,
                           stdout=subprocess.PIPE, text=True) as bot:
         try:
             assert bot.stdout.readline() == "ready\n"

@@ -15,7 +15,7 @@ def install(cluster, tmp_path, request):
         def open_device(who, folder):
             user = f"{who} of {request.node.name}"
             opened = stack.enter_context(columba.Device(
-                user, tmp_path / folder, token=cluster.token(user), timeout=60))
+                user, tmp_path / folder, token=cluster.token(user), timeout=60, plain_files=True))
             opened.connect()
             return opened
 

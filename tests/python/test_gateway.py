@@ -39,7 +39,8 @@ class Site(Cluster):
                         "--jwt-key", str(self.folder / "cluster/gateway.secret"))
 
     def login(self, user, device="phone", **options):
-        usual = {"gateway": self.url, "jwt": self.jwt(user, device), "timeout": TIMEOUT}
+        usual = {"gateway": self.url, "jwt": self.jwt(user, device), "timeout": TIMEOUT,
+                 "plain_files": True}
         return Device(user, self.folder / user / device, **usual | options)
 
     def metric(self, name):

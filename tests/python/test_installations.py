@@ -17,7 +17,8 @@ def install(cluster, tmp_path, room):
         def open_device(who, folder=None, **options):
             user = f"{who} of {room}"
             opened = stack.enter_context(columba.Device(
-                user, tmp_path / (folder or who), token=cluster.token(user), timeout=60, **options))
+                user, tmp_path / (folder or who), token=cluster.token(user), timeout=60,
+                plain_files=True, **options))
             opened.connect()
             return opened
 

@@ -16,7 +16,8 @@ def test_an_admin_deletes_from_the_store(
     with ExitStack() as stack:
         devices = [
             stack.enter_context(columba.Device(
-                user, tmp_path / user, token=cluster.token(user), encrypted=encrypted, timeout=60))
+                user, tmp_path / user, token=cluster.token(user), encrypted=encrypted, timeout=60,
+                plain_files=True))
             for user in (f"{name}-mod-{encrypted}" for name in ("zed", "ben", "cyd"))]
         for device in devices:
             device.connect()

@@ -23,7 +23,7 @@ class Room:
         user = f"{user}-{self.name}"
         device = self.stack.enter_context(Device(
             user, self.folder / user / name, name=name, token=self.cluster.token(user), timeout=60,
-            allow_moderation=allow_moderation))
+            allow_moderation=allow_moderation, plain_files=True))
         device.connect()
         return device
 

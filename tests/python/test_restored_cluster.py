@@ -21,7 +21,7 @@ def devices(cluster, tmp_path):
     """Ann, Ben and Cy, who are all that the backup has."""
     with ExitStack() as stack:
         opened = [stack.enter_context(columba.Device(
-            user, tmp_path / user, token=cluster.token(user), timeout=60))
+            user, tmp_path / user, token=cluster.token(user), timeout=60, plain_files=True))
             for user in ("ann", "ben", "cy")]
         for device in opened:
             device.connect()

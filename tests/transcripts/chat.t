@@ -10,7 +10,7 @@
   $ ends() { shows 'ended with'; terminal capture-pane -p | grep 'ended with'; steady said; }
   $ briefly() { script -qec "$1" /dev/null </dev/null | tr -d '\r' | sed -E 's/terminal%20of%20[^.:]*/<chat>/' | steady; }
   $ nodes_say() { eventually says "$1" columba "${@:2}"; }
-  $ quietly columba conversation create garden --by bob --member ann --member cid
+  $ quietly columba conversation create garden --by bob --member ann --member cid --encryption plain
   $ quietly columba send --from bob --to garden 'Any tomatoes?'; first=$(<out); nodes_say garden inbox ann --unread
   $ "$(type -P columba)" listen bob >heard & node_pids[9]=$!; nodes_say online presence bob
 
@@ -78,20 +78,21 @@ A new conversation is encrypted. What was typed last is sent before the chat end
   $ columba history shed
   <now>  <id3>  ann: [secure] [end-to-end encrypted]
 
-With --secure all is encrypted, with --plain nothing. What was begun is kept as a draft.
+Without a setting, a conversation is encrypted even after a plain message. With --plain nothing is. What was begun is kept as a draft.
 
-  $ quietly columba conversation create pond --by bob --member ann
-  $ chat ann --secure --no-mouse; shows pond; terminal display -p '#{mouse_any_flag}'
+  $ quietly columba conversation create pond --by bob --member ann; quietly columba send --from bob --to pond Newts
+  $ chat ann --no-mouse; shows pond; terminal display -p '#{mouse_any_flag}'
   0
-  $ keys pond Enter; shows 'no messages yet'; keys Frogs Enter Toads C-c; ends; tells alternate_on 0
+  $ keys pond Enter; shows 'bob: Newts'; keys Frogs Enter Toads C-c; ends; tells alternate_on 0
   ended with 0
   $ chat ann --plain --store plain --device second; shows pond
   $ keys F2 bob Enter lawn Enter; shows 'no messages yet'; keys Moles Enter C-c; ends; ls plain; test ! -e plain.keys
   ended with 0
   plain
   $ columba history pond; columba history lawn
-  <now>  <id4>  ann: [secure] [end-to-end encrypted]
-  <now>  <id5>  ann: Moles
+  <now>  <id4>  bob: Newts
+  <now>  <id5>  ann: [secure] [end-to-end encrypted]
+  <now>  <id6>  ann: Moles
 
 It tells when the nodes show other devices of somebody. Any key clears the notice, so none is sent while waiting.
 

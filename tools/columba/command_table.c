@@ -216,9 +216,10 @@ const struct tool_command command_table[] = {
         .run = chat_command,
         .summary = "chat in the terminal",
         .usage = "USER [--secure|--plain] [--device DEVICE] [--store FILE] [--no-mouse]",
-        .text = "Opens a full-screen chat; F1 shows the keys. It also works offline: messages are "
-                "queued on this device and sent later. New conversations are end-to-end encrypted. "
-                "--secure encrypts all conversations, --plain none.",
+        .text =
+            "Opens a full-screen chat; F1 shows the keys. It also works offline: messages are "
+            "queued on this device and sent later. Messages are end-to-end encrypted, unless "
+            "the conversation is set to plain. --secure encrypts all conversations, --plain none.",
         .examples = "columba chat ann",
     },
     {

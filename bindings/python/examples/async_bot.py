@@ -5,7 +5,8 @@ import columba
 
 
 async def main() -> None:
-    async with columba.AsyncDevice("bot", "bot-data", token=os.environ.get("BOT_TOKEN")) as bot:
+    token, passphrase = os.environ.get("BOT_TOKEN"), os.environ["BOT_PASSPHRASE"]
+    async with columba.AsyncDevice("bot", "bot-data", token=token, passphrase=passphrase) as bot:
         await bot.connect()
         print("ready", flush=True)
         async for message in bot.incoming():

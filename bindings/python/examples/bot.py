@@ -2,7 +2,8 @@ import os
 
 import columba
 
-with columba.Device("bot", "bot-data", token=os.environ.get("BOT_TOKEN")) as bot:
+token, passphrase = os.environ.get("BOT_TOKEN"), os.environ["BOT_PASSPHRASE"]
+with columba.Device("bot", "bot-data", token=token, passphrase=passphrase) as bot:
     bot.connect()
     print("ready", flush=True)
     for message in bot.incoming():

@@ -66,6 +66,8 @@ class Device:
         options = {"folder": str(self.folder), "user": self.user, "device": self.name,
                    "identity": identity, "contacts": os.environ["COLUMBA_CONTACT"],
                    "timeoutMs": 60000}
+        if b"plainFiles" in Path(self.bridge).read_bytes():  # 0.6.0 lacks the option
+            options["plainFiles"] = True
         handle = self.lib.columba_bridge_open(json.dumps(options).encode(), None, 0)
         self.handle = ctypes.c_void_p(handle)
         running.append(self)

@@ -39,7 +39,7 @@ class Device:
         folder.mkdir(exist_ok=True)
         identity = Path(os.environ["COLUMBA_IDENTITY"]).with_name(f"{user}.user").read_text()
         options = {"folder": str(folder), "user": user, "device": device, "identity": identity,
-                   "contacts": os.environ["COLUMBA_CONTACT"]}
+                   "contacts": os.environ["COLUMBA_CONTACT"], "plainFiles": True}
         handle = lib.columba_bridge_open(json.dumps(options).encode(), None, 0)
         self.handle = ctypes.c_void_p(handle)
         self.responses: dict[int, Any] = {}

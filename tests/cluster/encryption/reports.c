@@ -57,10 +57,11 @@ static struct columba_client *client_open(const char *identity)
 static struct columba_secure *phone_open(const char *user, const char *identity)
 {
     struct columba_client *client = client_open(identity);
-    struct columba_secure *phone = columba_secure_open(
-        client,
-        WITH(secure_new, .path = user, .user = user, .device = "phone", .allows_moderation = true),
-        NULL);
+    struct columba_secure *phone =
+        columba_secure_open(client,
+                            WITH(secure_new, .path = user, .user = user, .device = "phone",
+                                 .allows_moderation = true, .flags = COLUMBA_SECURE_PLAIN_FILE),
+                            NULL);
     EXPECT(OK, columba_session_next(columba_secure_session(phone), NULL));
     return phone;
 }

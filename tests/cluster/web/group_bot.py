@@ -6,7 +6,8 @@ import tempfile
 import columba
 
 url, jwt, ca_file = sys.argv[1:]
-with columba.Device("bot", "bot", gateway=url, jwt=jwt, ca_file=ca_file, timeout=60) as bot:
+with columba.Device("bot", "bot", gateway=url, jwt=jwt, ca_file=ca_file, timeout=60,
+                    plain_files=True) as bot:
     bot.connect()
     print("ready", flush=True)
     for message in bot.incoming():

@@ -86,6 +86,7 @@ class DeviceTest : Scenarios() {
         suspend fun signIn(source: TokenSource): Device {
             val options = DeviceOptions(File("unnamed"), System.getenv("COLUMBA_GATEWAY"), source)
             options.user = "uma"
+            options.plainFiles = true
             return Device.open(options).also(opened::add)
         }
         val provider = TokenSource {

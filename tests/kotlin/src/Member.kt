@@ -86,6 +86,7 @@ private suspend fun Device.obey(conversation: String, line: String) {
 fun main(arguments: Array<String>): Unit = runBlocking(Dispatchers.IO) {
     val (url, user, token, folder, conversation) = arguments
     val options = DeviceOptions(File(folder), url) { token }
+    options.plainFiles = true
     options.user = user
     options.caFile = arguments.getOrNull(5)?.let(::File)
     Device.open(options).use { device ->

@@ -448,8 +448,11 @@ static void the_end_of_its_line_is_no_part_of_a_passphrase(void **state)
     char *folder = directory_create(), path[4096], contact[32];
     snprintf(path, sizeof(path), "%s/store", folder);
     snprintf(contact, sizeof(contact), "127.0.0.1:%u", node->port);
-    const struct columba_store_new sealed = {
-        .path = path, .user = "ann", .device = "phone", .passphrase = "open sesame"};
+    const struct columba_store_new sealed = {.path = path,
+                                             .user = "ann",
+                                             .device = "phone",
+                                             .passphrase = "open sesame",
+                                             .flags = COLUMBA_STORE_WITHOUT_KEYS};
     struct columba_options *options = columba_options_create();
     assert_int_equal(columba_options_set_contacts(options, contact), COLUMBA_ERROR_OK);
     struct columba_client *client = columba_client_create(options, NULL);

@@ -100,7 +100,10 @@ static void a_message_with_a_file_is_of_the_files_kind(void **state)
     }
     client = patient_client(NULL);
     struct columba_secure *bob = columba_secure_open(
-        client, &(struct columba_secure_new){.path = "keys", .user = "bob", .device = "b"}, NULL);
+        client,
+        &(struct columba_secure_new){
+            .path = "keys", .user = "bob", .device = "b", .flags = COLUMBA_SECURE_PLAIN_FILE},
+        NULL);
     for (size_t count = 0; count < COUNT_OF(kinds);) {
         struct columba_future *next = columba_session_next(columba_secure_session(bob), NULL);
         assert_int_equal(columba_future_wait(next), COLUMBA_ERROR_OK);

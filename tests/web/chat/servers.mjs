@@ -23,7 +23,7 @@ export function startBackend(...args) {
 }
 
 export async function friend(user) {
-  const device = await openDevice({ url: gateway, token: await sign(user, "laptop"), onStatus: () => {} });
+  const device = await openDevice({ url: gateway, token: await sign(user, "laptop"), plainFiles: true, onStatus: () => {} });
   await device.connect();
   return device;
 }

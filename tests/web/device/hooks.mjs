@@ -8,7 +8,7 @@ export async function useHooks(world, to) {
   const drawn = [];
   let latest;
   function Chat({ user, conversation, url = world.url }) {
-    const { device, status, error } = useConnection({ url, ...world.name(user), token: () => world.token(user) });
+    const { device, status, error } = useConnection({ url, plainFiles: true, ...world.name(user), token: () => world.token(user) });
     const inbox = useInbox(device);
     const messages = useConversation(device, conversation, { limit: 2 });
     latest = { device, messages };

@@ -19,7 +19,7 @@ export class World {
 
   async open(user, options = {}) {
     const token = () => this.token(user, options.device);
-    const device = await openDevice({ url: this.url, token, ...this.name(user), ...options });
+    const device = await openDevice({ url: this.url, token, plainFiles: true, ...this.name(user), ...options });
     this.opened.push(device);
     return device;
   }

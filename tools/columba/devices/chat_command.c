@@ -249,9 +249,10 @@ static bool chat_open(struct tool *tool, struct chat *chat, const struct chat_op
                                            .user = chat->user,
                                            .device = options->device,
                                            .secure = chat->secure,
-                                           .leaves_plain = !options->is_secure,
-                                           .flags =
-                                               options->is_secure ? 0 : COLUMBA_STORE_TRUSTS_PLAIN};
+                                           .flags = options->is_plain ? COLUMBA_STORE_WITHOUT_KEYS
+                                                    : options->is_secure
+                                                        ? 0
+                                                        : COLUMBA_STORE_TRUSTS_PLAIN};
     chat->store = store_secret_open(tool, &open, &error);
     chat->talks = columba_store_conversations(chat->store, 0);
     chat->asking = columba_store_requests(chat->store, 0);
@@ -318,7 +319,7 @@ enum tool_exit chat_command(struct tool *tool, int argc, const char **argv)
         {"store", 0, POPT_ARG_STRING, &options.path, 0,
          "device store (default: in your data folder)", "FILE"},
         {"secure", 0, POPT_ARG_NONE, &options.is_secure, 0,
-         "encrypt everything you send, even in conversations that were unencrypted so far", NULL},
+         "encrypt everything you send, even in conversations that are set to plain", NULL},
         {"plain", 0, POPT_ARG_NONE, &options.is_plain, 0,
          "use no keys: send unencrypted and do not decrypt", NULL},
         {"no-mouse", 0, POPT_ARG_NONE, &options.has_no_mouse, 0,

@@ -113,6 +113,7 @@ struct columba_store *store_secret_open(struct tool *tool, const struct columba_
 {
     struct columba_store_new sealed = *open;
     struct columba_store *store;
+    sealed.flags |= COLUMBA_STORE_PLAIN_FILE;
     do {
         sealed.store_key = tool->secret.key;
         sealed.passphrase = tool->secret.passphrase;

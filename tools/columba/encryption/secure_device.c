@@ -56,7 +56,10 @@ struct columba_secure *command_secure(struct tool *tool, const char *user, const
         tool_say(tool, "no folder for this device's keys: pass --keys FILE");
         return NULL;
     }
-    struct columba_secure_new open = {.path = keys ? keys : path, .user = user, .device = name};
+    struct columba_secure_new open = {.path = keys ? keys : path,
+                                      .user = user,
+                                      .device = name,
+                                      .flags = COLUMBA_SECURE_PLAIN_FILE};
     struct columba_secure *secure;
     do {
         open.store_key = tool->secret.key;

@@ -70,6 +70,7 @@ class BaseDevice(Encryption, Profiles, Reporting):
         name: str = UNNAMED,
         token: str | None = None,
         passphrase: str | None = None,
+        plain_files: bool = False,
         encrypted: bool = True,
         contacts: str | None = None,
         gateway: str | None = None,
@@ -88,10 +89,11 @@ class BaseDevice(Encryption, Profiles, Reporting):
         To learn which, a `jwt` function is called at once.
 
         If the folder has no identity yet, `token` is exchanged for one, which blocks and needs a
-        node. `passphrase` encrypts the keys and messages in the folder. With `encrypted=False`
-        the nodes can read what the device sends. With `allow_moderation`, the server can remove
-        encrypted messages from the device. With `trust_plain`, it writes without encryption where
-        the nodes report the setting "plain". The other arguments are those of Client.
+        node. `passphrase` encrypts the keys and messages in the folder. A new folder needs one,
+        unless `plain_files` is set. With `encrypted=False` the nodes can read what the device
+        sends. With `allow_moderation`, the server can remove encrypted messages from the device.
+        With `trust_plain`, it writes without encryption where the nodes report the setting
+        "plain". The other arguments are those of Client.
         """
         if token and gateway and jwt is None:
             raise Error("INVALID", "a gateway needs jwt=; token= is only for a sign-up token")
@@ -119,24 +121,27 @@ class BaseDevice(Encryption, Profiles, Reporting):
             claimed = to_str(lib.columba_client_device(self._driver.client))
             self.name = (claimed or own_name(Path(folder))) if given is None else given
             self._supply_jwts(jwt)
-            self._open_files(Path(folder), passphrase, encrypted, allow_moderation, trust_plain)
+            self._open_files(Path(folder), passphrase, plain_files, encrypted, allow_moderation,
+                             trust_plain)
         except BaseException:
             self._driver.resources.close()
             raise
         self._start()
 
-    def _open_files(self, folder: Path, passphrase: str | None, encrypted: bool,
+    def _open_files(self, folder: Path, passphrase: str | None, plain_files: bool, encrypted: bool,
                     allow_moderation: bool, trust_plain: bool) -> None:
         client, on_close = self._driver.client, self._driver.resources.callback
         owner = {"user": self.user, "device": self.name, "passphrase": passphrase}
         if encrypted:
             self._secure = open_handle(lib.columba_secure_open, client, struct(
                 "secure_new", path=folder / "store.keys", allows_moderation=allow_moderation,
-                **owner))
+                flags=lib.COLUMBA_SECURE_PLAIN_FILE if plain_files else 0, **owner))
             on_close(lib.columba_secure_close, self._secure)
+        flags = ((lib.COLUMBA_STORE_TRUSTS_PLAIN if trust_plain else 0)
+                 | (lib.COLUMBA_STORE_PLAIN_FILE if plain_files else 0)
+                 | (0 if encrypted else lib.COLUMBA_STORE_WITHOUT_KEYS))
         self._store = open_handle(lib.columba_store_open, client, struct(
-            "store_new", path=folder / "store", secure=self._secure,
-            flags=lib.COLUMBA_STORE_TRUSTS_PLAIN if trust_plain else 0, **owner))
+            "store_new", path=folder / "store", secure=self._secure, flags=flags, **owner))
         on_close(lib.columba_store_close, self._store)
         self._incoming = lib.columba_store_incoming(self._store, 1)
         on_close(lib.columba_list_destroy, self._incoming)

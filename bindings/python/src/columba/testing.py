@@ -97,7 +97,7 @@ class Cluster:
         """A new encrypted device, signed up and connected. It is closed with the cluster."""
         device = self._cleanup.enter_context(Device(
             user, tempfile.mkdtemp(dir=self.folder), name=name, token=self.token(user),
-            contacts=self.contacts, keyspace=KEYSPACE, timeout=TIMEOUT))
+            contacts=self.contacts, keyspace=KEYSPACE, timeout=TIMEOUT, plain_files=True))
         device.connect()
         return device
 

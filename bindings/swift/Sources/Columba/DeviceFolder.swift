@@ -2,7 +2,7 @@ import Foundation
 
 private let randomDigits = 12
 
-/// A device's folder, and the name that a device gives itself if its token names only the user.
+/// A device's folder, its key, and the name that a device gives itself if its token names only the user.
 struct DeviceFolder {
     let url: URL
 
@@ -17,7 +17,29 @@ struct DeviceFolder {
         try reporting("create") {
             try FileManager.default.createDirectory(
                 atPath: path, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
+            #if canImport(Darwin)
+                // A restored copy has outdated keys, and the keychain's key does not move to another phone.
+                var (folder, values) = (url, URLResourceValues())
+                values.isExcludedFromBackup = true
+                try folder.setResourceValues(values)
+            #endif
         }
+    }
+
+    /// The application's key, or else the keychain's for a new folder and for one that was created with it.
+    func storeKey(_ options: DeviceOptions, readOnly: Bool) throws -> Data? {
+        guard options.storeKey == nil, options.passphrase == nil else { return options.storeKey }
+        let marker = url.appendingPathComponent("keychain")
+        guard !hasDevice, !readOnly else {
+            guard FileManager.default.fileExists(atPath: marker.path) else { return nil }
+            return try Keychain.key(group: options.keychainGroup)
+        }
+        guard !options.plainFiles, let key = try Keychain.keyCreatedIfMissing(group: options.keychainGroup) else {
+            try? FileManager.default.removeItem(at: marker)
+            return nil
+        }
+        try reporting("write to") { try Data().write(to: marker, options: .atomic) }
+        return key
     }
 
     /// The name that `generateName` gave the device.

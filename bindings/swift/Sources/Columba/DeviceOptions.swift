@@ -16,10 +16,14 @@ public struct DeviceOptions: Sendable {
     public var user: String?
     /// The token's `did` claim. If the token has none, a new device gets a random name, and keeps it in `folder`.
     public var device: String?
-    /// 32 random bytes that encrypt the folder's files. Keep them in the keychain.
+    /// 32 random bytes that encrypt the folder's files. By default, a new device uses a key in the keychain.
     public var storeKey: Data?
     /// Encrypts the files instead of `storeKey`. Deriving its key takes more memory than an extension has.
     public var passphrase: String?
+    /// The access group of the default key. Name the App Group, so that an extension can read that key.
+    public var keychainGroup: String?
+    /// Lets a new device do without a key. Whoever can read `folder` then has its keys and messages.
+    public var plainFiles = false
     /// For each request, with its retries.
     public var timeout: TimeInterval?
     /// Lets the server remove encrypted messages from this device, as moderators need to.

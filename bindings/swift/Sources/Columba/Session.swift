@@ -39,7 +39,7 @@ final class Session: Sendable {
 
     init(_ options: DeviceOptions, device: String?, token: String?, readOnly: Bool) async throws {
         guard options.storeKey?.isEmpty != true else {
-            throw ColumbaError(.invalid, "storeKey is empty: give 32 bytes, or nil for unencrypted files")
+            throw ColumbaError(.invalid, "storeKey is empty: give 32 bytes, or nil")
         }
         let settings = try jsonText(arguments: [
             "folder": try options.folder.localPath(),
@@ -48,6 +48,7 @@ final class Session: Sendable {
             "user": options.user,
             "device": device,
             "passphrase": options.passphrase,
+            "plainFiles": options.plainFiles,
             "timeoutMs": options.timeout?.milliseconds,
             "allowModeration": options.allowsModeration,
             "trustPlain": options.trustsPlain,
@@ -58,7 +59,7 @@ final class Session: Sendable {
             do { try events.send(name, output) } catch { assertionFailure("cannot decode an event: \(error)") }
         }
         do {
-            let key = options.storeKey ?? Data()
+            let key = try DeviceFolder(url: options.folder).storeKey(options, readOnly: readOnly) ?? Data()
             let owner = try await driver.open(settings: settings, key: key, session: options.urlSession)
             self.user = try owner.decode("result", "user")
             self.device = try owner.decode("result", "device")

@@ -10,6 +10,7 @@ export interface Settings {
   folder: string;
   subfolder: string;
   passphrase?: string;
+  plainFiles?: boolean;
   timeoutMs?: number;
   allowModeration?: boolean;
   trustPlain?: boolean;

@@ -87,10 +87,10 @@ async function deviceNameOf({ token, user, device, folder }: DeviceOptions, name
 }
 
 export async function settingsOf(options: DeviceOptions, names: NameStore, baseUrl?: string): Promise<Settings> {
-  const { token, folder, passphrase, timeoutMs, allowModeration, trustPlain } = options;
+  const { token, folder, passphrase, plainFiles, timeoutMs, allowModeration, trustPlain } = options;
   const [first, ...others] = [options.url].flat();
   const urls = [first, ...others].map((url) => gatewayOf(url, baseUrl));
   const { user, device } = await deviceNameOf(options, names);
   if (typeof token === "string") checkToken(token, { user, device });
-  return { user, device, urls, passphrase, timeoutMs, allowModeration, trustPlain, ...locationOf({ user, device, folder }) };
+  return { user, device, urls, passphrase, plainFiles, timeoutMs, allowModeration, trustPlain, ...locationOf({ user, device, folder }) };
 }

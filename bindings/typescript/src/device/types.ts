@@ -22,6 +22,8 @@ export interface DeviceOptions extends Partial<DeviceName> {
   token: string | (() => string | Promise<string>);
   /** Encrypts the files in Node.js. Browsers always encrypt them, with a key of their own. */
   passphrase?: string;
+  /** Lets a new device in Node.js do without `passphrase`. Whoever can read its folder then has its keys and messages. */
+  plainFiles?: boolean;
   /** The limit for a request to the cluster. */
   timeoutMs?: number;
   /** Lets the servers remove encrypted messages from this device, as BackendService's RemoveMessage does. Give it in every tab. */

@@ -14,6 +14,7 @@ struct GroupMember: Sendable {
             arguments[2]
         }
         options.user = arguments[1]
+        options.plainFiles = true
         let device = try await Device(options)
         let member = GroupMember(device: device, conversation: arguments[4])
         try await withThrowingTaskGroup(of: Void.self) { group in

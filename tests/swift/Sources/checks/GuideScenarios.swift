@@ -10,8 +10,9 @@ let guideScenarios: [(name: String, Scenario)] = [
 
 private func guideOptions(_ user: String) throws -> DeviceOptions {
     let usual = try options(user)
-    return chatOptions(
-        folder: usual.folder, gateway: usual.url, user: user, storeKey: try require(usual.storeKey), token: usual.token)
+    var guide = chatOptions(folder: usual.folder, gateway: usual.url, user: user, token: usual.token)
+    guide.storeKey = usual.storeKey  // Linux has no keychain
+    return guide
 }
 
 @Sendable private func theGuideChatsSendsAPhotoAndLinksATablet() async throws {

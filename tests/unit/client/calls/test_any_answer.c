@@ -296,7 +296,11 @@ static uint32_t any(uint32_t bound)
 static void store_open(void)
 {
     struct columba_error_info error;
-    const struct columba_store_new open = {.path = path, .user = "alice", .device = "phone"};
+    const struct columba_store_new open = {.path = path,
+                                           .user = "alice",
+                                           .device = "phone",
+                                           .flags = COLUMBA_STORE_WITHOUT_KEYS |
+                                                    COLUMBA_STORE_PLAIN_FILE};
     store = columba_store_open(client, &open, &error);
     assert_string_equal(error.text, "");
 }

@@ -151,7 +151,11 @@ static int setup(void **state)
         .path = keys, .user = "alice", .device = "phone", .store_key = key_one};
     secure = columba_secure_open(device_client, &device, NULL);
     store = columba_store_open(
-        device_client, &(struct columba_store_new){.path = path, .user = "alice", .device = "pad"},
+        device_client,
+        &(struct columba_store_new){.path = path,
+                                    .user = "alice",
+                                    .device = "pad",
+                                    .flags = COLUMBA_STORE_WITHOUT_KEYS | COLUMBA_STORE_PLAIN_FILE},
         NULL);
     session = columba_session_open(
         client, &(struct columba_session_new){.user = "alice", .device = "phone"}, NULL);

@@ -81,7 +81,8 @@ static void device_open(struct device *device, const char *settings)
 {
     char json[1024];
     device->folder = directory_create();
-    snprintf(json, sizeof(json), "{\"folder\":\"%s\",\"device\":\"phone\",\"token\":\"%s\",%s}",
+    snprintf(json, sizeof(json),
+             "{\"folder\":\"%s\",\"plainFiles\":true,\"device\":\"phone\",\"token\":\"%s\",%s}",
              device->folder, TOKEN, settings);
     device->bridge = columba_bridge_open(json, NULL, 0);
     assert_non_null(strstr(columba_bridge_next(device->bridge), "\"result\""));

@@ -57,7 +57,9 @@ static inline int begin_ann(void **state)
     group_node_begin();
     client = patient_client(NULL);
     ann = columba_secure_open(
-        client, &(struct columba_secure_new){.path = keys, .user = "alice", .device = "phone"},
+        client,
+        &(struct columba_secure_new){
+            .path = keys, .user = "alice", .device = "phone", .flags = COLUMBA_SECURE_PLAIN_FILE},
         &error);
     assert_string_equal(error.text, "");
     return 0;

@@ -76,7 +76,8 @@ static void a_device_needs_a_path_and_says_when_all_is_well(void **state)
     const char *const paths[] = {NULL, "", path};
     for (size_t i = 0; i < 3; i++) {
         struct columba_error_info error = {.code = COLUMBA_ERROR_TIMEOUT};
-        const struct columba_secure_new open = {.path = paths[i], .user = "carl", .device = "pc"};
+        const struct columba_secure_new open = {
+            .path = paths[i], .user = "carl", .device = "pc", .flags = COLUMBA_SECURE_PLAIN_FILE};
         struct columba_secure *carl = columba_secure_open(bob.client, &open, &error);
         assert_int_equal(error.code, paths[i] == path ? COLUMBA_OK : ERR_INVALID);
         assert_int_equal(carl != NULL, paths[i] == path);
@@ -340,7 +341,9 @@ static void a_device_that_cannot_publish_says_so_once_and_tries_again(void **sta
     log_watch(bob.client, "other members cannot add this device");
     script_set(rows_refused);
     struct columba_secure *carl = columba_secure_open(
-        bob.client, &(struct columba_secure_new){.path = path, .user = "carl", .device = "pc"},
+        bob.client,
+        &(struct columba_secure_new){
+            .path = path, .user = "carl", .device = "pc", .flags = COLUMBA_SECURE_PLAIN_FILE},
         NULL);
     ENDS(columba_secure_person(carl, NULL, NULL), OK);
     assert_int_equal(log_count, 1);

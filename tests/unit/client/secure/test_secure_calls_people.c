@@ -44,7 +44,9 @@ static void every_call_needs_its_device_and_its_arguments(void **state)
     assert_null(
         columba_secure_open(bob.client, &(struct columba_secure_new){.path = folder}, NULL));
     assert_null(columba_secure_open(
-        bob.client, &(struct columba_secure_new){.path = folder, .user = "carl", .device = "pc"},
+        bob.client,
+        &(struct columba_secure_new){
+            .path = folder, .user = "carl", .device = "pc", .flags = COLUMBA_SECURE_PLAIN_FILE},
         NULL));
 }
 
@@ -454,7 +456,9 @@ static void a_call_that_is_refused_says_what_is_wrong_with_it(void **state)
     assert_names(columba_secure_add(bob.secure, &change, NULL), "member");
     assert_says(columba_secure_unlink(bob.secure, "pc", NULL), "bob has no device pc");
     assert_null(columba_secure_open(
-        bob.client, &(struct columba_secure_new){.path = folder, .user = "bob", .device = ""},
+        bob.client,
+        &(struct columba_secure_new){
+            .path = folder, .user = "bob", .device = "", .flags = COLUMBA_SECURE_PLAIN_FILE},
         &error));
     assert_true(error.code == COLUMBA_ERROR_INVALID && strstr(error.text, "device") != NULL);
 }

@@ -627,7 +627,10 @@ static void names_that_do_not_fit_into_a_url_are_refused(void **state)
     memset(user, ':', sizeof(user) - 1);
     file_make(10);
     struct columba_secure *other = columba_secure_open(
-        client, &(struct columba_secure_new){.path = keys, .user = user, .device = "pc"}, NULL);
+        client,
+        &(struct columba_secure_new){
+            .path = keys, .user = user, .device = "pc", .flags = COLUMBA_SECURE_PLAIN_FILE},
+        NULL);
     const struct columba_secure_upload file = {.path = plain,
                                                .name = user + strlen(user) -
                                                        COLUMBA_ATTACHMENT_NAME_MAX_BYTES,

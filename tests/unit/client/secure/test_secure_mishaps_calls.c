@@ -82,7 +82,9 @@ static void a_device_that_finds_no_memory_is_not_opened(void **state)
         struct columba_error_info error = {.code = COLUMBA_ERROR_TIMEOUT};
         mishap_due = MISHAP_MEMORY;
         carl = columba_secure_open(
-            bob.client, &(struct columba_secure_new){.path = path, .user = "carl", .device = "pc"},
+            bob.client,
+            &(struct columba_secure_new){
+                .path = path, .user = "carl", .device = "pc", .flags = COLUMBA_SECURE_PLAIN_FILE},
             &error);
         mishap_due = MISHAP_NONE;
         assert_true(error.code == (carl == NULL ? COLUMBA_ERROR_NO_MEMORY : COLUMBA_ERROR_OK) ||
@@ -201,7 +203,9 @@ static void a_device_without_memory_to_publish_tries_again(void **state)
     snprintf(path, sizeof(path), "%s/carl.keys", folder);
     mishap_due = MISHAP_JOB;
     struct columba_secure *carl = columba_secure_open(
-        bob.client, &(struct columba_secure_new){.path = path, .user = "carl", .device = "pc"},
+        bob.client,
+        &(struct columba_secure_new){
+            .path = path, .user = "carl", .device = "pc", .flags = COLUMBA_SECURE_PLAIN_FILE},
         NULL);
     assert_int_equal(mishap_due, MISHAP_NONE);
     ENDS(columba_session_next(columba_secure_session(carl), NULL), OK);

@@ -37,7 +37,10 @@ static inline struct columba_secure *keys_of(const char *user)
     char name[128];
     snprintf(name, sizeof(name), "%s/%s.keys", folder, user);
     struct columba_secure *secure = columba_secure_open(
-        client, &(struct columba_secure_new){.path = name, .user = user, .device = "phone"}, NULL);
+        client,
+        &(struct columba_secure_new){
+            .path = name, .user = user, .device = "phone", .flags = COLUMBA_SECURE_PLAIN_FILE},
+        NULL);
     ENDS(columba_secure_person(secure, NULL, NULL), OK);
     return secure;
 }

@@ -15,7 +15,11 @@ static struct columba_store *store;
 
 static inline struct columba_store_new alices(void)
 {
-    return (struct columba_store_new){.path = path, .user = "alice", .device = "phone"};
+    return (struct columba_store_new){.path = path,
+                                      .user = "alice",
+                                      .device = "phone",
+                                      .flags =
+                                          COLUMBA_STORE_WITHOUT_KEYS | COLUMBA_STORE_PLAIN_FILE};
 }
 
 static inline struct columba_store *opened(struct columba_client *whose)

@@ -430,7 +430,11 @@ static void null_is_invalid_and_never_a_crash(void **state)
 {
     (void)state;
     struct columba_error_info error;
-    const struct columba_store_new open = {.path = "/tmp", .user = "ann", .device = "phone"};
+    const struct columba_store_new open = {.path = "/tmp",
+                                           .user = "ann",
+                                           .device = "phone",
+                                           .flags = COLUMBA_STORE_WITHOUT_KEYS |
+                                                    COLUMBA_STORE_PLAIN_FILE};
     const struct columba_store_new hollow = {.size = 0};
     store_begin(FAKE_WELL);
     null_is_refused_by(store);

@@ -12,7 +12,8 @@ enum object { CLIENT, KEYS, STORE, LIST, SESSION, OBJECT_COUNT };
 static void release_all(unsigned order, const char *keys_path)
 {
     struct columba_client *offline = client_to(1, NULL);
-    const struct columba_secure_new keys = {.path = keys_path, .user = "alice", .device = "phone"};
+    const struct columba_secure_new keys = {
+        .path = keys_path, .user = "alice", .device = "phone", .flags = COLUMBA_SECURE_PLAIN_FILE};
     struct columba_store_new file = alices();
     file.secure = columba_secure_open(offline, &keys, NULL);
     assert_non_null(file.secure); /* so the previous order has released the locks */

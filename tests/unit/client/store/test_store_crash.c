@@ -108,8 +108,11 @@ static int device_run(char **arguments)
     bool is_first = trouble != TROUBLE_NONE;
     writes_watch();
     struct columba_client *own = client_to((uint16_t)atoi(arguments[0]), NULL);
-    const struct columba_store_new open = {
-        .path = arguments[1], .user = "alice", .device = "phone"};
+    const struct columba_store_new open = {.path = arguments[1],
+                                           .user = "alice",
+                                           .device = "phone",
+                                           .flags = COLUMBA_STORE_WITHOUT_KEYS |
+                                                    COLUMBA_STORE_PLAIN_FILE};
     struct columba_store *store = NULL;
     struct columba_error_info error = {.code = COLUMBA_ERROR_DISK_FULL};
     while (store == NULL && error.code == COLUMBA_ERROR_DISK_FULL) {

@@ -41,13 +41,24 @@ static void a_file_is_for_one_process_and_one_device(void **state)
                                             {"alice2", "phone"}, {"alice", "phonf"},
                                             {"alice", "phon"},   {"alice", "phone2"}};
     for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++) {
-        open =
-            (struct columba_store_new){.path = path, .user = others[i][0], .device = others[i][1]};
+        open = (struct columba_store_new){.path = path,
+                                          .user = others[i][0],
+                                          .device = others[i][1],
+                                          .flags = COLUMBA_STORE_WITHOUT_KEYS |
+                                                   COLUMBA_STORE_PLAIN_FILE};
         refused(&open, COLUMBA_ERROR_WRONG_STORE, "\"phone\" of \"alice\"");
     }
-    open = (struct columba_store_new){.path = path, .user = "", .device = "tablet"};
+    open =
+        (struct columba_store_new){.path = path,
+                                   .user = "",
+                                   .device = "tablet",
+                                   .flags = COLUMBA_STORE_WITHOUT_KEYS | COLUMBA_STORE_PLAIN_FILE};
     refused(&open, COLUMBA_ERROR_INVALID, "user");
-    open = (struct columba_store_new){.path = "/nowhere/at/all", .user = "a", .device = "b"};
+    open =
+        (struct columba_store_new){.path = "/nowhere/at/all",
+                                   .user = "a",
+                                   .device = "b",
+                                   .flags = COLUMBA_STORE_WITHOUT_KEYS | COLUMBA_STORE_PLAIN_FILE};
     refused(&open, COLUMBA_ERROR_NOT_FOUND, "/nowhere/at/all");
     store = opened(client);
     store_end();
@@ -73,7 +84,8 @@ static void closed_files_open_again_while_a_forked_child_lives(void **state)
     begin(FAKE_WELL, NULL);
     for (unsigned has_keys = 0; has_keys < 2; has_keys++) {
         file_begin();
-        const struct columba_secure_new keys = {.path = path, .user = "alice", .device = "phone"};
+        const struct columba_secure_new keys = {
+            .path = path, .user = "alice", .device = "phone", .flags = COLUMBA_SECURE_PLAIN_FILE};
         pid_t child = 0;
         int ends[2];
         assert_int_equal(pipe(ends), 0);
@@ -129,7 +141,8 @@ static void keys_keep_their_locks_when_their_process_opens_the_file_again(void *
     struct columba_error_info error;
     file_begin();
     begin(FAKE_WELL, NULL);
-    const struct columba_secure_new keys = {.path = path, .user = "alice", .device = "phone"};
+    const struct columba_secure_new keys = {
+        .path = path, .user = "alice", .device = "phone", .flags = COLUMBA_SECURE_PLAIN_FILE};
     struct columba_secure *first = columba_secure_open(client, &keys, NULL);
     assert_true(is_locked());
     assert_null(columba_secure_open(client, &keys, &error));
@@ -187,7 +200,8 @@ static void a_file_is_for_one_cluster(void **state)
     file_end();
 
     file_begin();
-    const struct columba_secure_new keys = {.path = path, .user = "alice", .device = "phone"};
+    const struct columba_secure_new keys = {
+        .path = path, .user = "alice", .device = "phone", .flags = COLUMBA_SECURE_PLAIN_FILE};
     columba_secure_close(columba_secure_open(anew, &keys, NULL));
     assert_null(columba_secure_open(old, &keys, &error));
     assert_int_equal(error.code, COLUMBA_ERROR_WRONG_CLUSTER);
@@ -365,6 +379,43 @@ static void values_that_no_store_writes_are_harmless(void **state)
     }
 }
 
+static void a_new_file_is_encrypted_unless_a_flag_says_otherwise(void **state)
+{
+    (void)state;
+    static const uint8_t key[COLUMBA_KEY_BYTES] = {1};
+    struct columba_error_info error;
+    begin(FAKE_WELL, NULL);
+    file_begin();
+    struct columba_store_new open = {.path = path, .user = "alice", .store_key = key};
+    refused(&open, COLUMBA_ERROR_INVALID, "COLUMBA_STORE_WITHOUT_KEYS");
+    open.store_key = NULL;
+    open.flags = COLUMBA_STORE_WITHOUT_KEYS;
+    refused(&open, COLUMBA_ERROR_INVALID, "passphrase");
+    assert_int_equal(access(path, F_OK), -1);
+    assert_int_equal(fclose(fopen(path, "we")), 0); /* as a crash may leave it */
+    refused(&open, COLUMBA_ERROR_INVALID, "passphrase");
+    columba_store_close(opened(client));
+    open.flags = 0;
+    store = columba_store_open(client, &open, NULL);
+    assert_non_null(store);
+    columba_store_close(store);
+    file_end();
+
+    file_begin();
+    struct columba_secure_new keys = {.path = path, .user = "alice"};
+    assert_null(columba_secure_open(client, &keys, &error));
+    assert_non_null(strstr(error.text, "passphrase"));
+    assert_int_equal(access(path, F_OK), -1);
+    keys.flags = COLUMBA_SECURE_PLAIN_FILE;
+    columba_secure_close(columba_secure_open(client, &keys, NULL));
+    keys.flags = 0;
+    struct columba_secure *secure = columba_secure_open(client, &keys, NULL);
+    assert_non_null(secure);
+    columba_secure_close(secure);
+    file_end();
+    end();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -374,6 +425,7 @@ int main(void)
         cmocka_unit_test(keys_keep_their_locks_when_their_process_opens_the_file_again),
         cmocka_unit_test(a_folder_or_a_link_is_no_file_of_a_store),
         cmocka_unit_test(a_file_is_for_one_cluster),
+        cmocka_unit_test(a_new_file_is_encrypted_unless_a_flag_says_otherwise),
         cmocka_unit_test(after_a_fork_the_store_is_the_parents),
         cmocka_unit_test(a_file_that_is_no_store_is_left_alone),
         cmocka_unit_test(a_damaged_file_says_so_and_is_not_written),

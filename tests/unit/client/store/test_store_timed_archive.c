@@ -592,7 +592,9 @@ static struct columba_secure *laptop_link(void)
     char name[128];
     snprintf(name, sizeof(name), "%s/laptop.keys", folder);
     struct columba_secure *laptop = columba_secure_open(
-        client, &(struct columba_secure_new){.path = name, .user = "alice", .device = "laptop"},
+        client,
+        &(struct columba_secure_new){
+            .path = name, .user = "alice", .device = "laptop", .flags = COLUMBA_SECURE_PLAIN_FILE},
         NULL);
     struct columba_future *person = columba_secure_person(laptop, NULL, NULL);
     settle();

@@ -659,8 +659,12 @@ static void a_store_that_does_not_open_says_why(void **state)
     open_fails((struct columba_store_new){.user = "alice", .device = "phone"},
                COLUMBA_ERROR_INVALID, "needs a path");
     open_fails((struct columba_store_new){.path = ""}, COLUMBA_ERROR_INVALID, "needs a path");
-    open_fails((struct columba_store_new){.path = path, .user = "alice", .device = ""},
-               COLUMBA_ERROR_INVALID, "device");
+    open_fails(
+        (struct columba_store_new){.path = path,
+                                   .user = "alice",
+                                   .device = "",
+                                   .flags = COLUMBA_STORE_WITHOUT_KEYS | COLUMBA_STORE_PLAIN_FILE},
+        COLUMBA_ERROR_INVALID, "device");
     open_fails(along, COLUMBA_ERROR_NOT_FOUND, "No such file");
     assert_int_equal(symlink("elsewhere", path), 0);
     open_fails(world.open, COLUMBA_ERROR_IO, "symbolic links");

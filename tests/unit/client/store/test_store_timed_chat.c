@@ -504,7 +504,9 @@ static void the_chat_shows_the_lock_on_a_device_with_keys(void **state)
     char name[4096];
     snprintf(name, sizeof(name), "%s/keys", keys_folder = directory_create());
     world.open.secure = columba_secure_open(
-        client, &(struct columba_secure_new){.path = name, .user = "alice", .device = "phone"},
+        client,
+        &(struct columba_secure_new){
+            .path = name, .user = "alice", .device = "phone", .flags = COLUMBA_SECURE_PLAIN_FILE},
         NULL);
     assert_true(chat_opens()->is_encrypted);
     assert_true(talk_opens("yard")->is_encrypted); /* which is in no list yet */

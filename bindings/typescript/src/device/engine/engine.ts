@@ -47,9 +47,9 @@ export class Engine {
   /** `onOutput` must not call the engine. */
   constructor(private readonly onOutput: (output: EngineOutput) => void) {}
 
-  async open(host: Host, { user, device, urls, passphrase, timeoutMs, allowModeration, trustPlain }: Settings): Promise<void> {
+  async open(host: Host, { user, device, urls, passphrase, plainFiles, timeoutMs, allowModeration, trustPlain }: Settings): Promise<void> {
     await this.instantiate(host, urls);
-    const json = JSON.stringify({ folder: FOLDER, url: urls[0], user, device, passphrase, timeoutMs, allowModeration, trustPlain });
+    const json = JSON.stringify({ folder: FOLDER, url: urls[0], user, device, passphrase, plainFiles, timeoutMs, allowModeration, trustPlain });
     const key = host.storeKey ?? new Uint8Array();
     this.bridge = this.withCopies([json, key], (text, bytes) => this.exports.columba_bridge_open(text, bytes, key.length)) ?? 0;
     key.fill(0);

@@ -36,8 +36,13 @@ private const val NOTICES_KEPT = 1000
  * Any thread may call it. Failures are [ColumbaException]s. A cancelled call may still take effect.
  * Java programs use [FutureDevice].
  */
-class Device private constructor(options: DeviceOptions, deviceName: String?, firstToken: String?, readOnly: Boolean) :
-    AutoCloseable {
+class Device private constructor(
+    options: DeviceOptions,
+    deviceName: String?,
+    firstToken: String?,
+    storeKey: ByteArray?,
+    readOnly: Boolean,
+) : AutoCloseable {
     lateinit var user: String
         private set
     lateinit var name: String
@@ -58,13 +63,14 @@ class Device private constructor(options: DeviceOptions, deviceName: String?, fi
             "user" to options.user,
             "device" to deviceName,
             "passphrase" to options.passphrase,
+            "plainFiles" to options.plainFiles,
             "caFile" to options.caFile,
             "timeoutMs" to options.timeoutMs,
             "allowModeration" to options.allowModeration,
             "trustPlain" to options.trustPlain,
             "readOnly" to readOnly,
         ),
-        options.storeKey,
+        storeKey,
         options.httpClient,
         ::onEvent,
     )
@@ -607,7 +613,7 @@ class Device private constructor(options: DeviceOptions, deviceName: String?, fi
         }
 
         private suspend fun create(options: DeviceOptions, readOnly: Boolean): Device {
-            require(options.storeKey?.size != 0) { "storeKey is empty: give 32 bytes, or null for unencrypted files" }
+            require(options.storeKey?.size != 0) { "storeKey is empty: give 32 bytes, or null" }
             val (name, token) = runInterruptible(Dispatchers.IO) {
                 // A reader finds its names in the folder. It asks for a token later, within its timeout.
                 if (readOnly) return@runInterruptible options.device to null
@@ -616,7 +622,8 @@ class Device private constructor(options: DeviceOptions, deviceName: String?, fi
                 val token = if (options.user == null || known == null) options.token.fetch() else null
                 (known ?: token?.let { generatedName(options.folder, it) }) to token
             }
-            val device = Device(options, name, token, readOnly)
+            val storeKey = runInterruptible(Dispatchers.IO) { storeKeyOf(options, readOnly) }
+            val device = Device(options, name, token, storeKey, readOnly)
             try {
                 device.start(options.token)
             } catch (failure: Throwable) {

@@ -17,11 +17,14 @@ class DeviceOptions(val folder: File, val url: String, val token: TokenSource) {
     /** The token's `did` claim. If the token has none, a new device gets a random name, and keeps it in [folder]. */
     var device: String? = null
 
-    /** 32 random bytes that encrypt the folder's files. Keep them in the system's key store. */
+    /** 32 random bytes that encrypt the folder's files. On Android, a new device makes its own by default. */
     var storeKey: ByteArray? = null
 
     /** Encrypts the files instead of [storeKey]. */
     var passphrase: String? = null
+
+    /** Lets a new device do without [storeKey] and [passphrase]. Whoever can read [folder] then has its contents. */
+    var plainFiles: Boolean = false
 
     /** PEM certificates to trust for the gateway, instead of the system's. */
     var caFile: File? = null
