@@ -34,7 +34,7 @@ columba_library(columba_http
     SOURCES console_assets.c
     LIBS columba_shell columba_metrics PkgConfig::MICROHTTPD)
 
-columba_program(columbad SOURCES main.c LIBS columba_http columba_popt)
+columba_program(columbad SOURCES file_sweeper.c main.c LIBS columba_http columba_popt libcolumba)
 # Sanitizers bring their own allocator.
 if(COLUMBA_JEMALLOC AND NOT COLUMBA_SANITIZE)
     find_library(JEMALLOC_ARCHIVE libjemalloc_pic.a)

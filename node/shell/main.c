@@ -27,6 +27,7 @@
 #include "node/shell/os/account.h"
 #include "node/shell/os/exhaustion.h"
 #include "node/shell/audit/audit_chain.h"
+#include "node/shell/file_sweeper.h"
 #include "node/shell/http/server.h"
 #include "node/shell/maintenance/check_data.h"
 #include "node/shell/topology/upgrade_data.h"
@@ -291,7 +292,9 @@ static bool node_live(struct node_options *options, struct http_server *http,
         *out_code = exit_code_of(error);
         return false;
     }
+    struct file_sweeper *sweeper = file_sweeper_start(node);
     error = http_server_run_node(http, node);
+    file_sweeper_stop(sweeper);
     options->accepts_data_loss = options->rebuilds = false;
     options->mends = node_needs_mending(node);
     bool goes_on = options->mends || node_goes_on(node);

@@ -288,6 +288,7 @@ on what each option may be.
   reader_threads: 8  # 1 to 64
   io_threads: auto # 0  # 0 to 8
   erasure_delay: 1h  # 0ms to 30d
+  file_sweep_interval: 10m  # 0ms to 1d
   fanout_members_max: 1024  # 1 to 7000
   push_command: ""  # 0 to 4096 bytes
   push_url: ""  # 0 to 4096 bytes

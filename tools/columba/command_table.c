@@ -48,7 +48,7 @@ const struct tool_command command_table[] = {
         .text = "'list' prints the files that count toward the user's quota, as JSON Lines.\n"
                 "'delete' removes a file even if messages refer to it. An encrypted attachment "
                 "from before version 0.4.0 is not listed, and needs its URL.\n"
-                "'sweep' removes the files that nothing refers to. Gateways do so by themselves.",
+                "'sweep' removes the files that nothing refers to. Nodes and gateways do so too.",
         .examples = "columba files list ann",
     },
     {

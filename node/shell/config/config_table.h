@@ -150,6 +150,8 @@
       "Threads that read, write and encrypt the connections. With them, a node can use about four cores instead of two. While it is busy, `reader_threads` then also do the reads that memory can serve. auto: 0 on up to two cores, 1 on three, and 2 on more. The cores are those that the process and its cgroup may use, or the number in the environment variable COLUMBA_CPU_CORES.") \
     X(DURATION, erasure_delay_ms, "erasure_delay", "1h", 0, 30 * CONFIG_DAY_MS, "",                 \
       "How long the oldest background erasure waits for others, before one sweep serves them all. Each sweep reads all data of their keyspaces, so raise it on large nodes. The shortest delay of any node applies.") \
+    X(DURATION, file_sweep_interval_ms, "file_sweep_interval", "10m", 0, CONFIG_DAY_MS, "",         \
+      "Time between this node's sweeps, which remove the files that no message or avatar refers to. 0: leave them to the gateways, or to `columba files sweep`.") \
     X(NUMBER, fanout_members_max, "fanout_members_max", "1024", 1, FANOUT_GROUP_MAX, "",            \
       "A conversation with more members than this is a large conversation (channel): its messages are not copied to each member's event log.") \
     X(TEXT, push_command, "push_command", "", 0, 4096, "",                                          \

@@ -238,7 +238,8 @@ static void request_handle(struct connection *connection, const struct frame *fr
             draining_refuse(connection, frame);
             return;
         }
-        if (!passport_may(&connection->stream, message)) {
+        if (!passport_may(&connection->stream, message) &&
+            !passport_is_own(connection->node, &connection->stream)) {
             wrong_refuse(connection, frame, ERR_FORBIDDEN,
                          "a token can only be exchanged for an identity: use `columba enrol`");
             return;

@@ -300,6 +300,12 @@ bool passport_shows(const struct node *node, const struct stream *stream, const 
             !is_revoked(node, &channel->other) && !is_outlived(node, &channel->other));
 }
 
+bool passport_is_own(const struct node *node, const struct stream *stream)
+{
+    return stream->channel != NULL &&
+           passport_shows(node, stream, &node->topology->nodes[node->self].host_id);
+}
+
 static bool is_client(enum certificate_kind kind)
 {
     return kind == CERTIFICATE_USER || kind == CERTIFICATE_SERVICE ||
@@ -348,7 +354,8 @@ const char *passport_flaw(const struct node *node, const struct stream *stream, 
     if (is_outlived(node, &channel->other)) {
         return certificate_flaw_text(CERTIFICATE_OUTLIVED);
     }
-    return role_flaw(role, channel->other.kind);
+    const bool is_sweeper = role == ROLE_CLIENT && passport_is_own(node, stream);
+    return is_sweeper ? NULL : role_flaw(role, channel->other.kind);
 }
 
 /* While a node of the last release may still be a member, or return as one. */
@@ -376,7 +383,7 @@ static void unscoped_warn(struct node *node, const struct certificate *certifica
 const char *passport_keyspace_flaw(struct node *node, const struct stream *stream,
                                    struct slice keyspace)
 {
-    if (stream->channel == NULL) {
+    if (stream->channel == NULL || passport_is_own(node, stream)) {
         return NULL;
     }
     const struct certificate *certificate = &stream->channel->other;

@@ -56,6 +56,8 @@ void passport_gossip_keys(const struct node *node, const uint8_t **out_key,
 
 /* Whether this host is at the other end. */
 bool passport_shows(const struct node *node, const struct stream *stream, const struct id *host);
+/* Whether this node has connected to itself, as its file sweeper does. It is then a service. */
+bool passport_is_own(const struct node *node, const struct stream *stream);
 /* Why the other end may not have this role, or a connection at all; NULL: it may. */
 const char *passport_flaw(const struct node *node, const struct stream *stream,
                           enum peer_role role);
