@@ -61,7 +61,8 @@ bool ledger_row_read(const struct columba_row *row, struct ledger_entry *out_ent
 void ledger_entry_address(struct ledger_entry *entry, const struct file_address *file);
 struct file_row ledger_row_of(const struct ledger_entry *entry);
 uint64_t ledger_overdue_ms(const struct ledger_entry *entry);
-/* An application may have an attachment's URL where no sweep sees it, such as in a text. */
+/* An application of 0.6.0 may have an attachment's URL where no sweep sees it, such as in a text.
+ */
 bool ledger_keeps_unused(const struct ledger_entry *entry);
 struct columba_future *ledger_put(const struct file_job *job, const struct ledger_entry *entry);
 struct columba_future *references_clear(const struct file_job *job, const struct file_id *file);

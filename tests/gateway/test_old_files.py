@@ -78,6 +78,15 @@ class OldFiles(RuleCase):
         run("columba", "files", "sweep")
         self.assertEqual([stored(media_url) for media_url in files.values()], [1, 0])
 
+    def test_a_new_attachment_waits_only_for_a_week(self) -> None:
+        self.serve(*ISSUER)
+        _, media_url = self.attach(*self.devices(), b"heron")
+        ledger, _ = rows_of(self.ann, place_of(media_url)[1])
+        of_device = ledger | {"rowData": encoded(base64.b64decode(ledger["rowData"]) + b"\1")}
+        columns = server.call("GetRow", **of_device)["row"]["columns"]
+        [upload] = (base64.b64decode(each["data"]) for each in columns if each["name"] == "upload")
+        self.assertEqual(int.from_bytes(upload[9:13]), WEEK_S + 1)
+
     def test_a_range_of_a_file_without_nonces_is_read(self) -> None:
         data = RANDOM.randbytes(3 * CHUNK)
         media_url = self.upload(data)

@@ -27,6 +27,8 @@
 #define MESSAGE_WAIT_MS 1000U
 /* Time to upload and send a file, however short its conversation's retention is. */
 #define UNSENT_MIN_S 7200U
+/* Exactly a week would keep the file for ever. */
+#define UNSENT_DEFAULT_S (FILE_UNSENT_UNSET_S + 1U)
 
 static void attach_step(struct transfer *transfer);
 
@@ -260,7 +262,7 @@ static void node_reached(struct columba_future *asked, void *user)
         entry->file = transfer->attachment;
         entry->is_from_device = true;
         entry->began_ms = client_unix_ms(client->core);
-        entry->unsent_s = client->file_unsent_s > 0 ? client->file_unsent_s : FILE_UNSENT_UNSET_S;
+        entry->unsent_s = client->file_unsent_s > 0 ? client->file_unsent_s : UNSENT_DEFAULT_S;
         if (transfer->retention_s > 0) {
             retention_apply(entry, transfer->retention_s);
         }

@@ -1,6 +1,9 @@
 /*
  * columba_secure_save. It writes a part file beside the target, and continues behind what an
  * earlier attempt has left there. The file gets its name once its hash is right.
+ *
+ * Until then the part is encrypted under the attachment's key, so one that is abandoned is of no
+ * use once its message is gone. It needs no MAC, because the hash covers it.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -12,16 +15,33 @@
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "base/bytes.h"
+#include "client/runtime/host.h"
 #include "client/runtime/path.h"
 #include "client/secure/attachments/cache.h"
 #include "client/secure/attachments/transfer.h"
 
 static void save_step(struct transfer *transfer);
 
+/* Encrypts or decrypts transfer->bytes, as the part has them at transfer->chunk. */
+static void part_cipher(struct transfer *transfer)
+{
+    static const uint8_t label[] = "columba part file";
+    uint8_t key[crypto_stream_chacha20_ietf_KEYBYTES];
+    uint8_t nonce[crypto_stream_chacha20_ietf_NONCEBYTES] = {0};
+    crypto_generichash(key, sizeof(key), label, sizeof(label), transfer->attachment.key,
+                       sizeof(transfer->attachment.key));
+    bytes_put_u32_be(nonce, transfer->chunk);
+    crypto_stream_chacha20_ietf_xor(transfer->bytes, transfer->bytes,
+                                    transfer_plain_bytes(transfer), nonce, key);
+    sodium_memzero(key, sizeof(key));
+}
+
 static bool plain_write(struct transfer *transfer)
 {
     const uint64_t at = (uint64_t)transfer->chunk * CHUNK_BYTES;
     if (transfer->memory.data == NULL) {
+        part_cipher(transfer);
         return transfer_write_at(transfer->plain, transfer->bytes, transfer_plain_bytes(transfer),
                                  at);
     }
@@ -44,6 +64,26 @@ static void part_remove(const struct transfer *transfer)
     }
 }
 
+/* Before the refusal, which frees the transfer. */
+static void part_refuse(struct transfer *transfer, const char *path)
+{
+    const int cause = errno;
+    part_remove(transfer);
+    errno = cause;
+    transfer_refuse_file(transfer, path);
+}
+
+/* In one turn, so that no cancellation leaves it half done. */
+static bool part_decrypt(struct transfer *transfer)
+{
+    for (transfer->chunk = 0; transfer->chunk < transfer_chunks(transfer); transfer->chunk++) {
+        if (!transfer_plain_read(transfer) || !plain_write(transfer)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static void save_end(struct transfer *transfer)
 {
     if (!hash_is_right(transfer)) {
@@ -58,7 +98,12 @@ static void save_end(struct transfer *transfer)
     }
     if (ftruncate(transfer->plain, (off_t)transfer->attachment.about.bytes) != 0) {
         transfer_refuse_file(transfer, transfer->part);
-    } else if (transfer_part_keep(transfer, transfer->plain, transfer->path)) {
+    } else if (!part_decrypt(transfer)) {
+        part_refuse(transfer, transfer->part);
+    } else if (!host_file_sync(transfer->plain) ||
+               !host_file_rename_new(transfer->part, transfer->path)) {
+        part_refuse(transfer, transfer->path);
+    } else {
         transfer_done(transfer);
     }
 }
@@ -96,11 +141,11 @@ static void chunk_take(struct transfer *transfer, struct slice sealed)
     if (sealed.data != transfer->seal) { /* it has come from the nodes */
         cache_put(transfer_cache(transfer), &transfer->attachment, transfer->chunk, sealed);
     }
+    crypto_generichash_update(&transfer->hash, transfer->bytes, size);
     if (!plain_write(transfer)) {
         transfer_refuse_file(transfer, transfer->part);
         return;
     }
-    crypto_generichash_update(&transfer->hash, transfer->bytes, size);
     transfer_advance(transfer);
     transfer_next(transfer, save_step);
 }
@@ -155,6 +200,7 @@ static void save_step(struct transfer *transfer)
             transfer_refuse_file(transfer, transfer->part);
             return;
         }
+        part_cipher(transfer);
         crypto_generichash_update(&transfer->hash, transfer->bytes, size);
         chunk_seal(&transfer->chunks, slice_of(transfer->bytes, size),
                    transfer_is_at_last(transfer), transfer->seal);

@@ -239,9 +239,7 @@ bool transfer_stored_name(struct transfer *transfer)
 
 bool transfer_part_keep(struct transfer *transfer, int file, const char *path)
 {
-    if (host_file_sync(file) &&
-        (file == transfer->plain ? host_file_rename_new(transfer->part, path)
-                                 : rename(transfer->part, path) == 0)) {
+    if (host_file_sync(file) && rename(transfer->part, path) == 0) {
         return true;
     }
     transfer_refuse_file(transfer, path);

@@ -86,6 +86,10 @@ static void a_file_that_was_altered_is_refused(void **state)
     assert_int_equal(save_tampered(url, swap_two_chunks), COLUMBA_ERROR_WRONG_KEY);
     assert_int_equal(save_tampered(url, hide_the_last_chunk), COLUMBA_ERROR_NOT_FOUND);
     assert_non_null(strstr(said, "do not have part 3 of 3"));
+    static char come[FILE_BYTES / 2];
+    FILE *part = fopen(part_path(), "re");
+    assert_true(fread(come, sizeof(come), 1, part) == 1 && fclose(part) == 0);
+    assert_null(memmem(come, sizeof(come), "\x07\x0e\x15\x1c\x23\x2a\x31\x38", 8));
     assert_int_equal(truncate(part_path(), 2 * FILE_BYTES), 0); /* and what has come has grown */
     assert_int_equal(save(url, NULL), COLUMBA_ERROR_OK);
     assert_true(is_as_it_was());

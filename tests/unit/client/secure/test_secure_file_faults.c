@@ -116,14 +116,15 @@ static void a_saved_file_is_its_owners_alone_and_takes_the_place_of_none(void **
     const mode_t mask = umask(0);
     struct columba_future *late = columba_secure_save(ann, &file, NULL);
     umask(mask);
-    assert_true(stat(part_path(), &about) == 0 && (about.st_mode & 0777) == 0600);
+    const char *part = strcpy((char[PATH_MAX]){0}, part_path());
+    assert_true(stat(part, &about) == 0 && (about.st_mode & 0777) == 0600);
     assert_int_equal(symlink("nowhere", saved), 0);
     assert_int_equal(finish(late), COLUMBA_ERROR_IO);
     assert_int_equal(ended(columba_secure_save(ann, &file, NULL)), COLUMBA_ERROR_INVALID);
     assert_non_null(strstr(said, "heron.jpg already exists"));
     assert_int_equal(unlink(saved), 0);
-    const char *part = part_path();
-    assert_true(unlink(part) == 0 && symlink(plain, part) == 0);
+    assert_null(part_path()); /* it had been decrypted */
+    assert_int_equal(symlink(plain, part), 0);
     assert_int_equal(finish(columba_secure_save(ann, &file, NULL)), COLUMBA_ERROR_IO);
     assert_true(unlink(part) == 0 && getcwd(before, sizeof(before)) != NULL && chdir(folder) == 0);
     assert_int_equal(rename(plain, "other"), 0);
