@@ -157,6 +157,8 @@ class DevicesTest(Case):
         phone.sign_in()
         phone.link()
         User(name, did="phone").call("GetInbox")
+        Installation(name, "phone", did="phone").call("GetIdentity")
+        self.assertEqual(self.tunnel_login(phone), OK)
         escaping = Installation(name, "other", did="phone")
         self.assert_error(escaping.ask("GetInbox"), 401, "unauthenticated", "'phone' (did)")
         self.assertEqual(self.tunnel_login(escaping), UNTRUSTED)
