@@ -2,7 +2,7 @@
  * Turns a push into what its notification shows. It runs on a reader: a bridge that opens no
  * session, writes nothing, and holds no file between calls.
  *
- *   1. The store may have the message. Then no network is needed.
+ *   1. The store may have the message. The nodes are then only asked whether it is still there.
  *   2. Otherwise the nodes give the message and its conversation.
  *   3. The keys are copied (secure/copy.h), and then the store is read again.
  *   4. The copy decrypts.
@@ -20,6 +20,8 @@
 
 /* Android gives a push about ten seconds, and iOS thirty. */
 #define TIMEOUT_DEFAULT_MS 10000U
+/* A stored message is shown unless the nodes deny it within this time. */
+#define CONFIRM_MAX_MS 2000U
 
 struct notification {
     struct bridge_call *call;
@@ -169,6 +171,20 @@ static void message_fetched(struct bridge_call *call, const struct input *input)
     }
 }
 
+static void stored_confirmed(struct bridge_call *call, const struct input *input)
+{
+    struct notification *notification = call->notification;
+    const struct columba_error_info *error = columba_future_error(call->future);
+    (void)input;
+    if (error->code == COLUMBA_ERROR_NOT_FOUND) {
+        call->error = *error;
+        return;
+    }
+    notification->pushed.name = notification->peek.name;
+    notification->pushed.title = notification->peek.title;
+    notification_render(call, notification->peek.stored);
+}
+
 /* False: the call has failed. */
 static bool notification_create(struct bridge_call *call, uint32_t timeout_ms)
 {
@@ -199,20 +215,19 @@ static void notification_begin(struct bridge_call *call, const struct input *inp
         return;
     }
     const struct columba_message named = {.id = input->push.push->message.id, .from = ""};
-    const struct columba_call options = {
-        .timeout_ms = input->timeout_ms.u32 > 0 ? input->timeout_ms.u32 : TIMEOUT_DEFAULT_MS};
+    struct columba_call options = {.timeout_ms = input->timeout_ms.u32 > 0 ? input->timeout_ms.u32
+                                                                           : TIMEOUT_DEFAULT_MS};
     if (!notification_create(call, options.timeout_ms) || !store_read(call, &named)) {
         return;
     }
     struct notification *notification = call->notification;
-    if (notification->peek.stored != NULL && notification->peek.name != NULL) {
-        notification->pushed.name = notification->peek.name;
-        notification->pushed.title = notification->peek.title;
-        notification_render(call, notification->peek.stored);
-        return;
+    const bool is_stored = notification->peek.stored != NULL && notification->peek.name != NULL;
+    if (is_stored && options.timeout_ms > CONFIRM_MAX_MS) {
+        options.timeout_ms = CONFIRM_MAX_MS;
     }
+    call->handles_failure = is_stored;
     bridge_await(call, pushed_fetch(call->bridge->client, &notification->pushed, &options),
-                 message_fetched);
+                 is_stored ? stored_confirmed : message_fetched);
 }
 
 const struct bridge_method bridge_notification[] = {

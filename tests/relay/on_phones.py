@@ -126,6 +126,11 @@ class OnPhones(BehindNodes):
             for message in deleted, expired:
                 self.assert_fails("NOT_FOUND", reader(phone.settings, push_of(message)))
             self.catch_up(phone)
+        phone("suspend")
+        sender("delete", number=edited["number"])
+        sender("flush")
+        self.assert_fails("NOT_FOUND", reader(phone.settings, push_of(edited)))
+        phone("resume")
         unread = sender.say("changes", "unwelcome too")
         phone("block", user="changes-ben", blocked=True)
         for message in blocked, unread:
