@@ -136,7 +136,7 @@ static void device_bar(struct bridge_call *call, const struct input *input)
     const bool is_self = strcmp(input->device.text, bridge->device) == 0;
     const bool was_never_linked = error->code == COLUMBA_ERROR_NOT_FOUND ||
                                   (error->code == COLUMBA_ERROR_NOT_ALLOWED && is_self);
-    if (error->code != COLUMBA_ERROR_OK && !was_never_linked) {
+    if (!was_never_linked) {
         call->error = *error;
         return;
     }

@@ -227,9 +227,9 @@ struct columba_secure_upload {
     /* Where its ciphertext goes, as a file with the id as its name: a folder that readers have,
      * too, or that a web server hands out. NULL: to the nodes. */
     const char *directory;
-    uint32_t lifetime_s;              /* how long the nodes keep it; 0: for ever */
+    uint32_t lifetime_s;              /* on the nodes; 0: while a message has it */
     struct columba_endpoint endpoint; /* in place of nodes and directory */
-    /* That it is sent to: if it has a retention, a file that is never sent is removed. */
+    /* That it is sent to: a file that is never sent goes after its retention, or after a week. */
     const char *conversation;
 };
 
@@ -402,8 +402,8 @@ COLUMBA_API struct columba_future *columba_secure_link_without_archive(
     const struct columba_call *call);
 /* Puts a device of the user out, this one or another, and out of all conversations: a lost or
  * stolen one, say. Whoever sends next then puts it out before, as after columba_secure_reset;
- * where it fails, call it again. NOT_FOUND (it never was one), NOT_ALLOWED. columba_device_unlink
- * ends what the nodes keep for it. */
+ * where it fails, call it again. It then ends the device's session, as columba_device_unlink.
+ * NOT_FOUND (it never was one), NOT_ALLOWED. */
 COLUMBA_API struct columba_future *columba_secure_unlink(struct columba_secure *secure,
                                                          const char *device,
                                                          const struct columba_call *call);

@@ -67,6 +67,7 @@ struct job {
     void *context;        /* of job_call; valid only while there is a future */
     bool is_begun;
     const char *linked;   /* the device with which a link shares the archive; NULL: none */
+    bool ends_session;    /* of the device that is unlinked */
     uint32_t moves;       /* of a late message */
     uint64_t moved_to_ms; /* from the last TOO_LATE */
     struct arena arena;

@@ -161,9 +161,43 @@ static void archive_offered(struct columba_future *offer, void *user)
     job_end(job, &error);
 }
 
+/* NOT_FOUND: it has never had a session, or that was ended before. */
+static void session_ended(struct columba_future *ending, void *user)
+{
+    struct job *job = user;
+    struct columba_error_info error = ending->error;
+    if (error.code == COLUMBA_ERROR_NOT_FOUND) {
+        error_fill(&error, COLUMBA_OK, "%s", "");
+    } else if (error.code != COLUMBA_ERROR_OK) {
+        snprintf(error.text, sizeof(error.text),
+                 "the device gets no more keys, but keeps its session: unlink it again (%.300s)",
+                 ending->error.text);
+    }
+    job_end(job, &error);
+}
+
+/* Last, because it can bar the identity in use. */
+static void session_end(struct job *job)
+{
+    const struct columba_secure *secure = job->secure;
+    job->asking =
+        columba_device_unlink(secure->client, secure->device->user, job->task.members[0], NULL);
+    if (job->asking != NULL) {
+        columba_future_set_callback(job->asking, session_ended, job);
+        return;
+    }
+    struct columba_error_info error;
+    error_fill(&error, ERR_NO_MEMORY, "%s", error_text(ERR_NO_MEMORY));
+    job_end(job, &error);
+}
+
 /* Last, so that the archive has every message that the new device cannot decrypt. */
 static void groups_updated(struct job *job)
 {
+    if (job->ends_session) {
+        session_end(job);
+        return;
+    }
     struct text_policy *keeper = job->linked != NULL ? archive_keeper(job) : NULL;
     job->asking = keeper != NULL ? keeper->archive_offer(keeper, job->linked) : NULL;
     if (job->asking != NULL) {
@@ -268,6 +302,7 @@ static struct columba_future *list_change(struct columba_secure *secure, enum li
         return call_end(future);
     }
     struct text_policy *keeper = archive_keeper(job);
+    job->ends_session = change == LIST_UNLINK;
     job->linked = change == LIST_LINK ? job->task.members[0] : NULL;
     job->asking = keeper != NULL ? keeper->archive_offer_accept(keeper) : NULL;
     if (job->asking != NULL) {

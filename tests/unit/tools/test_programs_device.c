@@ -75,9 +75,7 @@ static void a_device_that_is_out_but_keeps_its_session_is_a_failure(void **state
     assert_int_equal(node->asked[MESSAGE_DEVICE_UNLINK], 0);
     refusals_set(1, MESSAGE_DEVICE_UNLINK);
     ended(command("secure unlink alice phone"), 2,
-          "ending the session of phone: FORBIDDEN: not now\n"
-          "columba: the device can no longer read encrypted messages. To end its session too, run: "
-          "columba devices alice unlink 'phone'\n");
+          "the device gets no more keys, but keeps its session: unlink it again (");
     ended(command("secure devices alice 'odd\U000e0041'"), 0, "odd\\u{e0041} has no device");
     ended(command("secure refused alice"), 0, " 0 withheld ");
     assert_null(strstr(inside.out, "Most recent"));

@@ -144,8 +144,7 @@ bool secure_unlink_run(struct tool *tool, struct columba_secure *secure)
 {
     const char *device = tool->arguments[2];
     return changed_wait(tool, secure, columba_secure_unlink(secure, device, NULL), "unlinking",
-                        device) &&
-           session_end(tool, tool->arguments[1], device);
+                        device);
 }
 
 /* The sessions end last, because that can bar the identity in use. */

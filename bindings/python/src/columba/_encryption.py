@@ -44,7 +44,6 @@ class Encryption(Account):
     async def unlink(self, device: str) -> None:
         """Permanently removes another device of the user, from conversations and from the nodes."""
         await self._finish(lib.columba_secure_unlink(self._keys(), c_string(device), self._call))
-        await self._request(lib.columba_device_unlink, c_string(self.user), c_string(device))
 
     @operation
     async def reset_devices(self) -> None:

@@ -317,6 +317,7 @@ static void an_unlinked_device_is_out_of_groups_that_the_other_has_not_joined(vo
     laptop_is_linked();
     assert_int_equal(devices_that_bob_writes_to(), 3);
     ENDS(columba_secure_unlink(laptop.secure, "phone", NULL), OK);
+    assert_int_equal(node->asked[MESSAGE_DEVICE_UNLINK], 1);
     assert_int_equal(devices_that_bob_writes_to(), 2);
     ENDS(columba_secure_unlink(laptop.secure, "phone", NULL), OK); /* as after a failure */
     ENDS(columba_secure_unlink(laptop.secure, "tablet", NULL), NOT_FOUND);
