@@ -261,6 +261,8 @@ def test_files_are_guarded_and_released_by_the_collector(tmp_path, unreachable):
     gc.enable()
     with pytest.raises(columba.Error, match="WRONG_KEY"):
         device(passphrase="wrong")
+    with pytest.raises(columba.Error, match="plain_files"):
+        columba.Device("gus", tmp_path / "new", contacts=unreachable)
     device().close()
 
 

@@ -1,3 +1,4 @@
+import android.security.keystore.FakeKeystore
 import columba.Attachment
 import columba.ColumbaException
 import columba.ConnectionState
@@ -15,6 +16,7 @@ import kotlinx.coroutines.launch
 import kotlinx.serialization.json.Json
 import java.io.File
 import java.io.IOException
+import java.security.Security
 import java.util.concurrent.Semaphore
 import kotlin.random.Random
 import kotlin.test.Test
@@ -40,6 +42,24 @@ class PhoneTest : Scenarios() {
         val file = File(System.getenv("PUSHES"), "$token/$messageId")
         eventually(file::exists)
         return Json.decodeFromString(file.readText())
+    }
+
+    @Test
+    fun onAndroidANewDeviceMakesItsOwnKey() = scenario {
+        fun keyless(user: String) = options(user, source = offline).apply { storeKey = null }
+        suspend fun refusal(user: String) = assertFailsWith<ColumbaException> { open(keyless(user)) }.code
+        assertEquals("INVALID", refusal("kay"))
+        open(keyless("old").apply { plainFiles = true }).close()
+
+        val keystore = FakeKeystore().also(Security::addProvider)
+        try {
+            repeat(2) { open(keyless("kay")).close() }
+            open(keyless("old")).close()
+            keystore.loseKeys()
+            assertEquals("WRONG_KEY", refusal("kay"))
+        } finally {
+            Security.removeProvider(keystore.name)
+        }
     }
 
     @Test
