@@ -162,7 +162,7 @@ static void message_receive(struct bridge_call *call, const struct input *input)
         return;
     }
     if (call->list == NULL) {
-        call->list = columba_store_incoming(store, 1);
+        call->list = columba_store_incoming_all(store, 1);
     }
     if (call->list == NULL) {
         bridge_fail(call, ERR_NO_MEMORY, NULL);

@@ -412,9 +412,13 @@ COLUMBA_API struct columba_list *columba_store_search(struct columba_store *stor
                                                       const char *conversation, uint32_t limit);
 /* For bots and notifications: the messages of other users that were delivered to this device and
  * are not acknowledged yet, oldest first; at most `limit` (0: 50). History that a list has fetched
- * is not among them. NULL: no memory, or no store. */
+ * is not among them. A store with keys lists only what it has decrypted, and acknowledges
+ * unencrypted messages, which a node could have forged. NULL: no memory, or no store. */
 COLUMBA_API struct columba_list *columba_store_incoming(struct columba_store *store,
                                                         uint32_t limit);
+/* The same, with unencrypted messages and those that have a `problem`. Use only one of the two. */
+COLUMBA_API struct columba_list *columba_store_incoming_all(struct columba_store *store,
+                                                            uint32_t limit);
 /* Removes a message from columba_store_incoming; the nodes and the read marker are not affected.
  * A number that is not in the file is no error. Errors: as columba_store_send's. */
 COLUMBA_API enum columba_error_code columba_store_acknowledge(struct columba_store *store,

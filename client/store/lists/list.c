@@ -38,6 +38,7 @@ struct columba_list {
     enum list_kind kind;
     struct id conversation; /* zero: any */
     char *words;            /* of LIST_FOUND */
+    bool is_decrypted_only; /* of LIST_INCOMING */
     bool has_requests;      /* of LIST_CONVERSATIONS: message requests, and nothing else */
     bool has_pins;          /* of LIST_MESSAGES: pinned ones, and nothing else */
     bool has_story;         /* of LIST_MESSAGES: chat/story.c */
@@ -563,11 +564,24 @@ static void incoming_read(struct columba_list *list, struct view *view)
         &store->database,
         "SELECT" POST_COLUMNS "FROM message WHERE incoming = 1 AND countable AND NOT is_hidden"
         " AND NOT is_undecided AND gone_ms NOT BETWEEN 1 AND ?2"
+        " AND (NOT ?3 OR is_sealed AND form = 0)"
         " AND (SELECT name != '' FROM conversation WHERE id = message.conversation)"
         " ORDER BY message.id LIMIT ?1",
-        VALUES(of_number((uint64_t)list->limit + 1),
-               of_number(client_unix_ms(store->client->core))));
+        VALUES(of_number((uint64_t)list->limit + 1), of_number(client_unix_ms(store->client->core)),
+               of_number(list->is_decrypted_only)));
     matches_add(list, view, next);
+}
+
+/* Otherwise each update would pass over all plain messages that have ever come. A ciphertext stays,
+ * because it may yet be decrypted. */
+static void plain_acknowledge(struct columba_store *store)
+{
+    database_begin(&store->database, DATABASE_WRITE);
+    database_do(&store->database,
+                "UPDATE message SET incoming = 2"
+                " WHERE incoming = 1 AND NOT is_sealed AND form = 0 AND NOT is_undecided",
+                NO_VALUES);
+    (void)database_end(&store->database); /* the next update tries again */
 }
 
 /* ---- update ---- */
@@ -576,6 +590,9 @@ static void view_read(struct columba_list *list, struct view *view, struct want 
 {
     struct columba_store *store = list->store;
     view->page = future_create(store->client);
+    if (list->is_decrypted_only && !store->is_read_only) {
+        plain_acknowledge(store);
+    }
     database_begin(&store->database, DATABASE_READ);
     if (view->page == NULL) {
         fail_memory(store);
@@ -775,9 +792,18 @@ struct columba_list *columba_store_thread(struct columba_store *store, uint64_t 
     return list;
 }
 
-struct columba_list *columba_store_incoming(struct columba_store *store, uint32_t limit)
+struct columba_list *columba_store_incoming_all(struct columba_store *store, uint32_t limit)
 {
     return list_make(store, LIST_INCOMING, limit_of(limit, MESSAGES_DEFAULT));
+}
+
+struct columba_list *columba_store_incoming(struct columba_store *store, uint32_t limit)
+{
+    struct columba_list *list = columba_store_incoming_all(store, limit);
+    if (list != NULL) {
+        list->is_decrypted_only = store->is_secure;
+    }
+    return list;
 }
 
 struct columba_list *columba_store_search(struct columba_store *store, const char *text,

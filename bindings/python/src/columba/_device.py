@@ -143,7 +143,7 @@ class BaseDevice(Encryption, Profiles, Reporting):
         self._store = open_handle(lib.columba_store_open, client, struct(
             "store_new", path=folder / "store", secure=self._secure, flags=flags, **owner))
         on_close(lib.columba_store_close, self._store)
-        self._incoming = lib.columba_store_incoming(self._store, 1)
+        self._incoming = lib.columba_store_incoming_all(self._store, 1)
         on_close(lib.columba_list_destroy, self._incoming)
 
     def _write(self, function: CData, *arguments: object) -> None:

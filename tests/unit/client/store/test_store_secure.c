@@ -33,6 +33,24 @@ static void a_plain_conversation_is_left_so_until_somebody_encrypts(void **state
     assert_true(alice_encrypts("now"));
 }
 
+static void a_bot_gets_only_what_was_decrypted_unless_it_asks_for_all(void **state)
+{
+    (void)state;
+    bob_says_plainly("forged");
+    alice_sees("forged|");
+    bob_says("secret");
+    alice_sees("forged|secret|");
+    struct columba_list *all = columba_store_incoming_all(alice.store, 0);
+    struct columba_list *incoming = columba_store_incoming(alice.store, 0);
+    columba_list_update(all, NULL);
+    assert_int_equal(columba_list_count(all), 2);
+    columba_list_update(incoming, NULL);
+    assert_int_equal(columba_list_count(incoming), 1);
+    assert_string_equal(columba_list_message(incoming, 0)->message.body, "secret");
+    columba_list_destroy(all);
+    columba_list_destroy(incoming);
+}
+
 static void a_store_shows_and_sends_what_is_encrypted(void **state)
 {
     (void)state;
@@ -802,6 +820,7 @@ int main(int argc, char **argv)
                                         begin_leaving_plain, end_both),
         cmocka_unit_test_setup_teardown(a_plain_conversation_is_left_so_until_somebody_encrypts,
                                         begin_leaving_plain, end_both),
+        TEST(a_bot_gets_only_what_was_decrypted_unless_it_asks_for_all),
         TEST(an_unsigned_clearing_of_encrypted_messages_is_rejected),
         TEST(a_swept_file_is_uploaded_again_unless_it_was_sent_before),
         TEST(a_file_that_waits_for_its_message_is_not_evicted),
