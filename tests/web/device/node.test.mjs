@@ -143,6 +143,7 @@ inWorld("a passphrase encrypts the files", async (world, to) => {
   await world.close();
   for (const name of fs.readdirSync(onlyDevice(world))) assert.ok(!fs.readFileSync(join(onlyDevice(world), name)).includes("canary"));
   await fails(world.open("ada", { passphrase: "wrong" }), "WRONG_KEY");
+  await fails(world.open("eve", { plainFiles: false }), "INVALID");
   assert.deepEqual(await texts(await world.open("ada", options), to), ["canary"]);
 });
 
