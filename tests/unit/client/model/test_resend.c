@@ -40,8 +40,10 @@ static const char *path_of(const struct phone *phone, const char *file)
 static void phone_open(struct phone *phone)
 {
     phone->client = world_connect(phone->user);
-    const struct columba_secure_new keys = {
-        .path = path_of(phone, "keys"), .user = phone->user, .device = phone->name};
+    const struct columba_secure_new keys = {.path = path_of(phone, "keys"),
+                                            .user = phone->user,
+                                            .device = phone->name,
+                                            .flags = COLUMBA_SECURE_PLAIN_FILE};
     phone->secure = columba_secure_open(phone->client, &keys, nullptr);
     const struct columba_store_new store = {
         .path = path_of(phone, "store"), .user = phone->user, .secure = phone->secure};
