@@ -16,8 +16,8 @@ set(host_phones ${gateway_only} platform/hosted platform/unicode platform/posix 
     platform/linux)
 set(client_folders core runtime calls calls/login calls/references calls/tables database files ${host_${SYSTEM}} bridge
     secure secure/attachments secure/device_lists secure/groups secure/messages secure/recovery
-    secure/reports
-    store store/archive store/chat store/lists store/queue)
+    secure/reports secure/resend
+    store store/archive store/chat store/lists store/queue store/resend)
 list(TRANSFORM client_folders PREPEND client/)
 set(mls_folders base base/clocks
     client/mls client/mls/crypto client/mls/group client/mls/tree client/mls/wire)
