@@ -48,7 +48,7 @@ const struct tool_command command_table[] = {
         .text = "'list' prints the files that count toward the user's quota, as JSON Lines.\n"
                 "'delete' removes a file even if messages refer to it. An encrypted attachment "
                 "from before version 0.4.0 is not listed, and needs its URL.\n"
-                "'sweep' removes the files that nothing refers to. Gateways do so by themselves.",
+                "'sweep' removes the files that nothing refers to. Nodes and gateways do so too.",
         .examples = "columba files list ann",
     },
     {
@@ -216,9 +216,10 @@ const struct tool_command command_table[] = {
         .run = chat_command,
         .summary = "chat in the terminal",
         .usage = "USER [--secure|--plain] [--device DEVICE] [--store FILE] [--no-mouse]",
-        .text = "Opens a full-screen chat; F1 shows the keys. It also works offline: messages are "
-                "queued on this device and sent later. New conversations are end-to-end encrypted. "
-                "--secure encrypts all conversations, --plain none.",
+        .text =
+            "Opens a full-screen chat; F1 shows the keys. It also works offline: messages are "
+            "queued on this device and sent later. Messages are end-to-end encrypted, unless "
+            "the conversation is set to plain. --secure encrypts all conversations, --plain none.",
         .examples = "columba chat ann",
     },
     {
