@@ -122,6 +122,7 @@ static void version_add(struct note *note, const struct device *author)
         if (device_is_linked(device) && note->users[device->user].follows &&
             (is_first || holder->owed > 0)) {
             holder->owed = note->version;
+            holder->may_ask |= is_first;
         }
         holder->must_forget |= is_first && device->state == DEVICE_UNLINKED;
     }
@@ -203,8 +204,10 @@ void ledger_begin_again(const struct device *device, uint64_t lost_ms)
     FOR_EACH_NOTE(note)
     {
         struct note_reader *reader = &note->users[device->user];
-        note->devices[device->index] = (struct note_holder){
-            .owed = note->sent_ms >= lost_ms ? reader->owed : 0, .withheld = note->version};
+        note->devices[device->index] =
+            (struct note_holder){.owed = note->sent_ms >= lost_ms ? reader->owed : 0,
+                                 .withheld = note->version,
+                                 .may_ask = true};
         reader->owed = 0;
     }
     ledger_lose_keys(device->user, lost_ms);
@@ -256,7 +259,13 @@ static bool is_beyond_repair(const struct note *note, unsigned user)
     for (unsigned version = 1; version <= note->version; version++) {
         lacks_author |= !device_is_linked(note->authors[version]);
     }
-    return lacks_author && note->users[user].needs_author;
+    bool has_asker = false;
+    FOR_EACH_DEVICE(device)
+    {
+        has_asker |= device->user == user && device_is_linked(device) &&
+                     note->devices[device->index].may_ask;
+    }
+    return (lacks_author || !has_asker) && note->users[user].needs_author;
 }
 
 /* nullptr: all is well. A store need not have a message until a list shows its conversation. */

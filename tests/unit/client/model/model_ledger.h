@@ -10,7 +10,8 @@
  *   2. A user who leaves keeps what their devices have, and learns nothing more.
  *   3. A restored cluster cannot deliver what it has lost.
  *   4. A device that lacks a text's key needs the device that wrote it, which must still have it
- *      and be a member. Keys can be lacking only after a late upload, a reset or a restore.
+ *      and be a member. A device that was linked later may not ask for it. Keys can be lacking only
+ * after a late upload, a reset or a restore.
  */
 #ifndef COLUMBA_TESTS_UNIT_MODEL_LEDGER_H
 #define COLUMBA_TESTS_UNIT_MODEL_LEDGER_H
@@ -52,6 +53,7 @@ struct note {
     struct note_holder {
         uint8_t owed;
         uint8_t withheld; /* versions up to this one need their author's approval */
+        bool may_ask;     /* it was linked at the time, or has reset its user's devices */
         bool must_forget;
     } devices[DEVICES_MAX];
 };
