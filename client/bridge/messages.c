@@ -163,6 +163,11 @@ static void plain_allow(struct bridge_call *call, const struct input *input)
                                                  input->allowed.flag));
 }
 
+static void resend_approve(struct bridge_call *call, const struct input *input)
+{
+    bridge_check(call, columba_store_resend(call->bridge->store, input->user.text));
+}
+
 static void user_block(struct bridge_call *call, const struct input *input)
 {
     bridge_check(call,
@@ -181,6 +186,7 @@ const struct bridge_method bridge_messages[] = {
     {"updateInbox", "conversation", inbox_update},
     {"clear", "conversation", conversation_clear},
     {"allowPlain", "conversation allowed", plain_allow},
+    {"resend", "user", resend_approve},
     {"block", "user blocked", user_block},
     {"directName", "user", direct_name},
     {.name = NULL},

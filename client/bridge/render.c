@@ -213,6 +213,10 @@ void render_message(struct output *output, const struct columba_bridge *bridge,
     output_bool(output, "gapBefore", stored->is_hole_before);
     output_bool(output, "mentionsMe", mentions_user(bridge, message->envelope));
     render_error(output, "problem", message->problem, message->problem_text);
+    if (stored->resend != COLUMBA_RESEND_NONE) {
+        output_text(output, "resend",
+                    stored->resend == COLUMBA_RESEND_WAITING ? "waiting" : "failed");
+    }
     render_story(output, stored->story);
     render_media(output, message->media_url);
     render_reactions(output, bridge, message);

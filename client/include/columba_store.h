@@ -416,7 +416,8 @@ COLUMBA_API struct columba_list *columba_store_search(struct columba_store *stor
  * unencrypted messages, which a node could have forged. NULL: no memory, or no store. */
 COLUMBA_API struct columba_list *columba_store_incoming(struct columba_store *store,
                                                         uint32_t limit);
-/* The same, with unencrypted messages and those that have a `problem`. Use only one of the two. */
+/* The same, with unencrypted messages and those that have a `problem`, once they are no longer
+ * COLUMBA_RESEND_WAITING. Use only one of the two. */
 COLUMBA_API struct columba_list *columba_store_incoming_all(struct columba_store *store,
                                                             uint32_t limit);
 /* Removes a message from columba_store_incoming; the nodes and the read marker are not affected.

@@ -123,6 +123,7 @@ An archive is not made with a key of one's own, which would be found out when it
   ! columba: --recovery-key-file applies only to recover, join and delete
   ! usage: columba archive create|key|forget-key|sync|join|recover|delete USER
   !        columba archive share USER DEVICE
+  !        columba archive resend USER OTHER
   !        columba --help lists commands and options
   [1]
   $ columba archive share ann | head -n 1

@@ -333,13 +333,15 @@ const struct tool_command command_table[] = {
         .run = archive_command,
         .summary = "keep encrypted chat history for your other devices",
         .usage = "create|key|forget-key|sync|join|recover|delete USER\n"
-                 "share USER DEVICE",
+                 "share USER DEVICE\n"
+                 "resend USER OTHER",
         .text = "Manages an encrypted copy of the history of 'columba chat', stored on the nodes.\n"
                 "'create' starts an archive and prints its recovery key, once. 'key' prints and "
                 "erases a key that an earlier release has stored; 'forget-key' only erases it. "
                 "'sync' uploads the messages that the archive lacks. 'share' gives a linked "
                 "device access, and 'join' loads the archive there. 'recover' loads it with the "
-                "recovery key. 'delete' deletes it.",
+                "recovery key. 'delete' deletes it. 'resend' approves that OTHER's new device, "
+                "which has asked, gets USER's messages of the last 14 days.",
         .examples = "columba archive create ann",
     },
     {

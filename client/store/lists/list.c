@@ -564,7 +564,8 @@ static void incoming_read(struct columba_list *list, struct view *view)
         &store->database,
         "SELECT" POST_COLUMNS "FROM message WHERE incoming = 1 AND countable AND NOT is_hidden"
         " AND NOT is_undecided AND gone_ms NOT BETWEEN 1 AND ?2"
-        " AND (NOT ?3 OR is_sealed AND form = 0)"
+        " AND (NOT ?3 OR is_sealed AND form = 0) AND (form != 1 OR NOT EXISTS"
+        " (SELECT 1 FROM wanted AS w WHERE w.number = message.number AND w.state = 0))"
         " AND (SELECT name != '' FROM conversation WHERE id = message.conversation)"
         " ORDER BY message.id LIMIT ?1",
         VALUES(of_number((uint64_t)list->limit + 1), of_number(client_unix_ms(store->client->core)),

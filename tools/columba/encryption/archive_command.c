@@ -1,5 +1,6 @@
 /*
  * archive create|key|forget-key|sync|join|recover|delete USER, archive share USER DEVICE
+ * archive resend USER OTHER
  *     [--device DEVICE] [--store FILE] [--recovery-key-file FILE]
  *
  *   {"archive": whether the device has one, "loaded", "unsaved", "current"; of create and key
@@ -97,6 +98,16 @@ static bool share_run(struct archiving *it)
     return finish(it, columba_archive_share(it->store, it->tool->arguments[2], NULL), "sharing");
 }
 
+static bool resend_run(struct archiving *it)
+{
+    if (columba_store_resend(it->store, it->tool->arguments[2]) != COLUMBA_ERROR_OK) {
+        tool_say(it->tool, "%s", columba_store_error(it->store));
+        return false;
+    }
+    tool_say(it->tool, "approved: 'columba chat' sends the messages when it runs next");
+    return true;
+}
+
 static bool join_run(struct archiving *it)
 {
     return finish(it, columba_archive_join(it->store, it->recovery.passphrase, NULL), "loading");
@@ -123,7 +134,7 @@ static const struct action {
 } actions[] = {
     {"create", 2, create_run}, {"key", 2, key_run},           {"sync", 2, sync_run},
     {"share", 3, share_run},   {"join", 2, join_run},         {"recover", 2, recover_run},
-    {"delete", 2, delete_run}, {"forget-key", 2, forget_run},
+    {"delete", 2, delete_run}, {"forget-key", 2, forget_run}, {"resend", 3, resend_run},
 };
 
 static const struct action *action_find(const struct tool *tool)
@@ -197,7 +208,8 @@ static enum tool_exit archive(struct archiving *it)
     if (!tool_connect(it->tool, &result)) {
         return result;
     }
-    const bool is_local = action->run == key_run || action->run == forget_run;
+    const bool is_local =
+        action->run == key_run || action->run == forget_run || action->run == resend_run;
     if (!secret_read(it->tool, &it->recovery) || !files_open(it) || (!is_local && !catch_up(it)) ||
         !action->run(it)) {
         if (it->shown[0]) {

@@ -298,6 +298,11 @@ class BaseDevice(Encryption, Profiles, Reporting):
         self._write(lib.columba_store_mark_read, c_string(conversation), c_id(up_to))
 
     @operation
+    async def resend(self, user: str) -> None:
+        """Approves that the user's new device gets this one's messages of the last 14 days."""
+        self._write(lib.columba_store_resend, c_string(user))
+
+    @operation
     async def allow_plain(self, conversation: str, allowed: bool = True) -> None:
         """Lets this device write there without encryption. Call it before the first send."""
         self._write(lib.columba_store_allow_plain, c_string(conversation), allowed)

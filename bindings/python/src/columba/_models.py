@@ -111,6 +111,8 @@ class StoredMessage(Message):
     failure: Error | None
     moderated: bool = field(default=False, kw_only=True)
     """It was deleted by a backend or an admin, and not by its sender."""
+    resend: Literal["waiting", "failed"] | None = field(default=None, kw_only=True)
+    """The device has asked the sender for its text or, without a `problem`, for its last edit."""
     story: Story | None = field(default=None, kw_only=True)
     """It is no message, but a row that `with_story` has added."""
 
@@ -264,6 +266,7 @@ def to_stored_message(c: CData, conversation: CData) -> StoredMessage:
         state=enum_name("message_state", c.state),
         failure=make_error(c.failure, c.failure_text) if c.failure else None,
         moderated=c.is_moderated,
+        resend=enum_name("resend", c.resend) if c.resend else None,
         story=to_story(c.story) if c.story else None,
     )
 

@@ -88,6 +88,11 @@ extension Device {
         try await session.call("updateInbox", arguments)
     }
 
+    /// Approves that the user's new device, of which a notice has told, gets this one's messages of the last 14 days.
+    public func resend(to user: String) async throws {
+        try await session.call("resend", ["user": user])
+    }
+
     /// Lets this device write to a conversation without encryption, as large channels and members without devices
     /// need. Call it before the first `send` there. Throws `notAllowed` if the conversation is already encrypted.
     public func allowPlain(in conversation: String, _ allowed: Bool = true) async throws {

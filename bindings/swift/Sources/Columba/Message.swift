@@ -30,6 +30,8 @@ public struct Message: Identifiable, Hashable, Decodable, Sendable {
     public let failure: ColumbaError?
     /// Why it cannot be read.
     public let problem: ColumbaError?
+    /// The device could not decrypt its text or, without a `problem`, its last edit, and has asked the sender for it.
+    public let resend: Resend?
     /// If false, a node could have read or forged it.
     public let isEncrypted: Bool
     public let isEdited: Bool
@@ -60,7 +62,7 @@ public struct Message: Identifiable, Hashable, Decodable, Sendable {
 
     private enum CodingKeys: String, CodingKey {
         case number, conversation, sender, type, text, replyTo, replyCount, state, change, failure, problem
-        case mentionsMe, attachment, reactions, story, createdAtMs, expiresAtMs
+        case mentionsMe, attachment, reactions, story, resend, createdAtMs, expiresAtMs
         case messageID = "id"
         case conversationID = "conversationId"
         case isOwn = "own"
@@ -72,6 +74,10 @@ public struct Message: Identifiable, Hashable, Decodable, Sendable {
         case hasGapBefore = "gapBefore"
         case mediaURL = "mediaUrl"
     }
+}
+
+public enum Resend: String, Decodable, Sendable {
+    case waiting, failed
 }
 
 public struct Reaction: Hashable, Decodable, Sendable {

@@ -30,6 +30,7 @@ const MESSAGE = Object.keys({
   number: 0, id: 0, conversation: 0, sender: 0, own: 0, text: 0, createdAtMs: 0, expiresAtMs: 0, replyTo: 0, state: 0,
   change: 0, failure: 0, encrypted: 0, edited: 0, deleted: 0, gapBefore: 0, mentionsMe: 0, problem: 0, mediaUrl: 0,
   attachment: 0, reactions: 0, replyCount: 0, type: 0, data: 0, pinned: 0, moderated: 0, story: 0, conversationId: 0,
+  resend: 0,
 } satisfies Record<keyof Message, 0>);
 const PERSON = Object.keys({ user: 0, devices: 0, digits: 0, verified: 0, linked: 0, problem: 0 } satisfies Record<keyof Person, 0>);
 

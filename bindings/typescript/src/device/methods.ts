@@ -37,6 +37,8 @@ export interface OfflineMethods {
    * Messages that are already queued stay encrypted. NOT_ALLOWED: the conversation is already encrypted.
    */
   allowPlain: Call<{ conversation: string; allowed: boolean }>;
+  /** Approves that the user's new device, of which a notice has told, gets this device's messages of the last 14 days. */
+  resend: Call<{ user: string }>;
   /** The name of the direct conversation with a user. */
   directName: Call<{ user: string }, { conversation: string }>;
   /** Reads what the device has stored. */
@@ -145,6 +147,7 @@ export const METHODS: Record<keyof Methods, Repeat> = {
   resetDevices: "once", createArchive: "once", shareArchive: "once", joinArchive: "once", deleteArchive: "once",
   clear: "once", ban: "once", unban: "once", setProfile: "once", allowPlain: "once", leave: "once", pin: "once",
   unpin: "once", setContact: "once", setStrangers: "once", deleteFile: "once", report: "once",
+  resend: "once",
 
   acknowledge: "repeatable", directName: "repeatable", list: "repeatable", status: "repeatable",
   suspend: "repeatable", resume: "repeatable", networkChanged: "repeatable",

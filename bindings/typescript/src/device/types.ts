@@ -146,6 +146,8 @@ export interface Message {
   deleted: boolean;
   /** It was deleted by a moderator or a group's admin, and not by its sender. */
   moderated?: boolean;
+  /** The device could not decrypt its text or, without a `problem`, its last edit, and has asked the sender for it. */
+  resend?: "waiting" | "failed";
   pinned?: boolean;
   /** Older messages may be missing between this one and the next in the list. */
   gapBefore: boolean;

@@ -145,6 +145,15 @@ static const char *shown(const struct phone *phone)
     return text;
 }
 
+static size_t incoming_count(const struct phone *phone)
+{
+    struct columba_list *list = columba_store_incoming_all(phone->store, 0);
+    columba_list_update(list, nullptr);
+    const size_t count = columba_list_count(list);
+    columba_list_destroy(list);
+    return count;
+}
+
 /* Takes all notices, and counts those that contain the words. */
 static unsigned notice_count(const struct phone *phone, const char *words)
 {
@@ -233,11 +242,14 @@ static void a_sender_answers_when_it_returns(void)
     phone_close(&ann);
     store_lose(&ben);
     assert_string_equal(shown(&ben), "?(waiting)|");
+    store_modify(&ben, "UPDATE message SET incoming = 1");
+    assert_int_equal(incoming_count(&ben), 0); /* a bot would acknowledge it, and lose the text */
     phone_close(&ben);
     phone_open(&ann);
     phone_close(&ann);
     phone_open(&ben);
     assert_string_equal(shown(&ben), "hello|");
+    assert_int_equal(incoming_count(&ben), 1);
 }
 
 static void a_first_device_gets_what_its_user_was_sent(void)

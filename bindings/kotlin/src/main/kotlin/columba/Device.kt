@@ -190,6 +190,9 @@ class Device private constructor(
     suspend fun allowPlain(conversation: String, allowed: Boolean = true) =
         perform("allowPlain", "conversation" to conversation, "allowed" to allowed)
 
+    /** Approves that the new device of [user], of which a notice has told, gets this one's messages of 14 days. */
+    suspend fun resend(user: String) = perform("resend", "user" to user)
+
     /** For all members, up to 50 messages. The nodes see which ones are pinned. */
     suspend fun pin(conversation: String, id: String) = perform("pin", "conversation" to conversation, "id" to id)
 

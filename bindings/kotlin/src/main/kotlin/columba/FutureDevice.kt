@@ -88,6 +88,8 @@ class FutureDevice(val device: Device) : AutoCloseable by device {
     @JvmOverloads
     fun allowPlain(conversation: String, allowed: Boolean = true) = start { device.allowPlain(conversation, allowed) }
 
+    fun resend(user: String) = start { device.resend(user) }
+
     fun pin(conversation: String, id: String) = start { device.pin(conversation, id) }
 
     fun unpin(conversation: String, id: String) = start { device.unpin(conversation, id) }

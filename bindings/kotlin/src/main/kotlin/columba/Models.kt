@@ -128,6 +128,10 @@ data class Message(
     var conversationId: String = ""
         internal set
 
+    /** The device could not decrypt its text or, without a [problem], its last edit, and has asked the sender. */
+    var resend: Resend? = null
+        internal set
+
     /** Set for a row of [Device.story] that is no message. [sender] did it. */
     var story: Story? = null
         internal set
@@ -136,6 +140,8 @@ data class Message(
     val data: JsonElement?
         get() = if (type < APPLICATION_TYPE_MIN) null else runCatching { json.parseToJsonElement(text) }.getOrNull()
 }
+
+enum class Resend { WAITING, FAILED }
 
 /** [EARLIER] stands for encrypted messages from before the user or this device joined. */
 enum class StoryKind { CREATED, JOINED, LEFT, RENAMED, ENCRYPTED, EARLIER }
