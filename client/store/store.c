@@ -273,8 +273,8 @@ static bool store_take(struct held_file *held, struct columba_error_info *out_er
 
 /* ---- open and close ---- */
 
-constexpr uint64_t KNOWN_FLAGS =
-    COLUMBA_STORE_TRUSTS_PLAIN | COLUMBA_STORE_WITHOUT_KEYS | COLUMBA_STORE_PLAIN_FILE;
+#define KNOWN_FLAGS                                                                                \
+    ((uint64_t)(COLUMBA_STORE_TRUSTS_PLAIN | COLUMBA_STORE_WITHOUT_KEYS | COLUMBA_STORE_PLAIN_FILE))
 
 /* With keys, their file has answered both questions. */
 static bool creation_check(const struct columba_store_new *open,
