@@ -12,7 +12,7 @@
 
 /* An act just before a removal has its time from another clock. The nodes accept stamps that are
  * this far ahead. */
-constexpr uint64_t REMOVAL_GRACE_MS = 10'000;
+#define REMOVAL_GRACE_MS ((uint64_t)10'000)
 
 /* The row is open until known_close. */
 static bool known_open(struct device *device, struct slice user, struct known *out,

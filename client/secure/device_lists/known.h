@@ -7,7 +7,7 @@
 /* So long a roster is taken for what the nodes would show now. */
 #define KNOWN_FRESH_S 60u
 /* By how much a device's own clock may be wrong, as with a wrong time zone. */
-constexpr uint64_t KNOWN_CLOCK_ERROR_MS = UINT64_C(24) * 3600 * 1000;
+#define KNOWN_CLOCK_ERROR_MS ((uint64_t)(UINT64_C(24) * 3600 * 1000))
 /* Other users make any number of them, and a page has room for so many: the rest comes next. */
 #define NOTICES_AT_ONCE_MAX 1024u
 

@@ -15,7 +15,7 @@
 #define TABLE "mls moderators"
 #define COLUMN "by"
 /* Of one message. More than one only if several deleted it at once. */
-constexpr uint32_t SIGNERS_MAX = 8;
+#define SIGNERS_MAX ((uint32_t)8)
 
 struct signer_row {
     struct id message;

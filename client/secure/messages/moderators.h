@@ -17,7 +17,7 @@
 
 #include "client/secure/device.h"
 
-constexpr size_t MODERATOR_TAG_BYTES = 32;
+#define MODERATOR_TAG_BYTES ((size_t)32)
 
 /* All are about the task's message. False: the device lacks its secret, or the task has failed. */
 bool moderator_tag_make(struct device *device, struct slice key, uint8_t *out_tag);

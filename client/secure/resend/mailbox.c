@@ -6,13 +6,15 @@
 #include "base/name.h"
 
 #define REQUEST_CONTEXT "columba resend request 1"
-constexpr uint8_t FORMAT = 1;
-constexpr size_t VARINT_BYTES = 10;
-constexpr size_t REQUEST_MAX_BYTES =
-    1 + RESEND_SECRET_BYTES + sizeof(uint64_t) + 1 + VARINT_BYTES + COLUMBA_NAME_MAX_BYTES;
-constexpr size_t SIGNED_MAX_BYTES = sizeof(REQUEST_CONTEXT) + VARINT_BYTES +
-                                    COLUMBA_NAME_MAX_BYTES + MAILBOX_KEY_BYTES + REQUEST_MAX_BYTES;
-constexpr size_t ANSWER_HEAD_BYTES = 1 + ROSTER_KEY_BYTES + crypto_box_NONCEBYTES;
+#define FORMAT ((uint8_t)1)
+#define VARINT_BYTES ((size_t)10)
+#define REQUEST_MAX_BYTES                                                                          \
+    ((size_t)(1 + RESEND_SECRET_BYTES + sizeof(uint64_t) + 1 + VARINT_BYTES +                      \
+              COLUMBA_NAME_MAX_BYTES))
+#define SIGNED_MAX_BYTES                                                                           \
+    ((size_t)(sizeof(REQUEST_CONTEXT) + VARINT_BYTES + COLUMBA_NAME_MAX_BYTES +                    \
+              MAILBOX_KEY_BYTES + REQUEST_MAX_BYTES))
+#define ANSWER_HEAD_BYTES ((size_t)(1 + ROSTER_KEY_BYTES + crypto_box_NONCEBYTES))
 
 static_assert(RESEND_SECRET_BYTES == crypto_box_SECRETKEYBYTES);
 static_assert(RESEND_SECRET_BYTES == crypto_box_PUBLICKEYBYTES);

@@ -18,8 +18,8 @@
 #include "proto/sharing.h"
 
 #define MAILBOX_COLUMN "value"
-constexpr size_t MAILBOX_KEY_BYTES = (2 * ID_BYTES) + ROSTER_KEY_BYTES + 1;
-constexpr size_t RESEND_SECRET_BYTES = 32;
+#define MAILBOX_KEY_BYTES ((size_t)((2 * ID_BYTES) + ROSTER_KEY_BYTES + 1))
+#define RESEND_SECRET_BYTES ((size_t)32)
 
 enum mail_kind { MAIL_REQUEST = 1, MAIL_ANSWER = 2 };
 

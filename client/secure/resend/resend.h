@@ -10,10 +10,10 @@
 #include "client/secure/resend/mailbox.h"
 
 /* A stolen key of a device that is still linked can ask for the texts of this long. */
-constexpr uint64_t RESEND_WINDOW_MS = UINT64_C(14) * 24 * 3600 * 1000;
+#define RESEND_WINDOW_MS ((uint64_t)(UINT64_C(14) * 24 * 3600 * 1000))
 /* A sender that comes back after the window still learns what was lost. */
-constexpr uint32_t RESEND_REQUEST_LIFETIME_S = 30 * 24 * 3600;
-constexpr size_t RESEND_BATCH_MAX = 32;
+#define RESEND_REQUEST_LIFETIME_S ((uint32_t)(30 * 24 * 3600))
+#define RESEND_BATCH_MAX ((size_t)32)
 
 struct resend_want {
     struct id message;

@@ -10,7 +10,7 @@
 #include "client/store/archive/opened.h"
 
 /* In one run. More than arrive while a device is being linked. */
-constexpr unsigned LOOKUPS_MAX = 32;
+#define LOOKUPS_MAX ((unsigned)32)
 
 /* Inside a transaction. The next older one than `*number`; false: there is none. */
 static bool unreadable_next(struct database *database, uint64_t *number,

@@ -13,11 +13,11 @@
 #include "proto/content.h"
 
 /* An archive or a catch-up may be about to bring the texts, but must not hold them up for ever. */
-constexpr uint64_t ARCHIVE_WAIT_MS = 60000;
-constexpr uint64_t ARCHIVE_POLL_MS = 1000;
-constexpr uint32_t PAGE_ROWS = 64;
+#define ARCHIVE_WAIT_MS ((uint64_t)60000)
+#define ARCHIVE_POLL_MS ((uint64_t)1000)
+#define PAGE_ROWS ((uint32_t)64)
 /* Rounds that are repeated for a row that should soon succeed: about a minute. */
-constexpr uint32_t PATIENCE_ROUNDS = 8;
+#define PATIENCE_ROUNDS ((uint32_t)8)
 
 /* One pass over the mailbox and the due requests. */
 struct resend_round {

@@ -8,11 +8,11 @@
 #include "client/store/row.h"
 
 /* A page of history may show a ciphertext just before the session brings it. */
-constexpr uint64_t FIRST_DELAY_MS = 1000;
+#define FIRST_DELAY_MS ((uint64_t)1000)
 /* A request is repeated, because its signal may be lost, and a restore may lose its row. The pauses
  * grow eightfold from this one, to three days. */
-constexpr uint64_t REPEAT_FIRST_MS = 8000;
-constexpr uint64_t REPEAT_GROWTHS_MAX = 5;
+#define REPEAT_FIRST_MS ((uint64_t)8000)
+#define REPEAT_GROWTHS_MAX ((uint64_t)5)
 
 void wanted_add(struct columba_store *store, uint64_t number, uint64_t edit_number)
 {
