@@ -325,7 +325,8 @@ static unsigned device_compare(const struct device *device, bool is_listed, bool
         const char *fault = fault_of(note, device, sightings[note->index], is_listed);
         faults += fault != nullptr;
         if (fault != nullptr && prints) {
-            story_add("  %s %s n%03u in %s", device->label, fault, note->index, note->chat->name);
+            story_add("  %s %s n%03u in %s (it has v%u)", device->label, fault, note->index,
+                      note->chat->name, sightings[note->index].version);
             is_wrong[note->chat - ledger.chats] = true;
         }
     }
@@ -357,12 +358,25 @@ static void requests_approve(void)
     }
 }
 
+static void notices_print(void)
+{
+    FOR_EACH_DEVICE(device)
+    {
+        const struct columba_secure_notice *notice;
+        while (device->secure != nullptr &&
+               (notice = columba_secure_next_notice(device->secure)) != nullptr) {
+            story_add("notice on %s: %s %s", device->label, notice->user, notice->text);
+        }
+    }
+}
+
 static void agreement_await(bool is_listed)
 {
     const uint64_t end_ms = world_now_ms() + PATIENCE_MS;
     uint64_t pause_ms = 5 * SECOND_MS;
     for (world_pass(pause_ms); devices_compare(is_listed, false) > 0; world_pass(pause_ms)) {
         if (world_now_ms() > end_ms) {
+            notices_print();
             story_fail("%u differences in the devices' %s", devices_compare(is_listed, true),
                        is_listed ? "lists" : "files");
         }
