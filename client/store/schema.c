@@ -184,7 +184,7 @@ static const char *const migrations[] = {
            /* old_copy.c */
            "ALTER TABLE owner ADD COLUMN unrecovered BLOB;"
            "ALTER TABLE owner ADD COLUMN has_unfilled_gap INTEGER NOT NULL DEFAULT 0;"
-           "CREATE INDEX message_unopened ON message (number) WHERE form = 1 AND incoming;"
+           "CREATE INDEX message_unopened ON message (number) WHERE form = 1;"
            /* In format 12, a ciphertext with an opened reaction has the form of a text. */
            "UPDATE owner SET has_forms = 0",
     /* queue/forgotten.c. The settings come with the title. */

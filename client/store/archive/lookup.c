@@ -18,7 +18,7 @@ static bool unreadable_next(struct database *database, uint64_t *number,
 {
     sqlite3_stmt *row = database_ask(database,
                                      "SELECT number, conversation, id FROM message"
-                                     " WHERE form = 1 AND incoming AND number < ?1"
+                                     " WHERE form = 1 AND number < ?1"
                                      " ORDER BY number DESC LIMIT 1",
                                      VALUES(of_number(*number)));
     const bool is_found = database_row(database, row);

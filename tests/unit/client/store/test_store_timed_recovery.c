@@ -128,15 +128,15 @@ static void a_new_archive_gets_what_the_store_has_trimmed(void **state)
     assert_int_equal(archive_now().loaded, 41);
 }
 
-/* It was encrypted before this device was linked, and arrives after the load. */
-static void an_unreadable_message_is_taken_from_the_archive_once_it_is_saved(void **state)
+static struct content noise_by_bob(void)
 {
-    (void)state;
-    archive_begins();
-    ENDS(columba_archive_sync(store, nullptr), OK);
     struct content noise = text_by("bob", "noise\xff");
     noise.type = COLUMBA_TYPE_SECURE;
-    const struct id message = said_in("garden", noise);
+    return noise;
+}
+
+static void assert_comes_once_it_is_saved(struct id message)
+{
     pass(15 * SECOND);
     assert_int_equal(message_at(0)->message.problem, COLUMBA_ERROR_WRONG_KEY);
     struct fake_row *row = row_at_node(&message);
@@ -147,13 +147,31 @@ static void an_unreadable_message_is_taken_from_the_archive_once_it_is_saved(voi
     assert_string_equal(message_at(0)->message.body, "noise\xff");
 }
 
+/* It was encrypted before this device was linked, and arrives after the load. */
+static void an_unreadable_message_is_taken_from_the_archive_once_it_is_saved(void **state)
+{
+    (void)state;
+    archive_begins();
+    ENDS(columba_archive_sync(store, nullptr), OK);
+    assert_comes_once_it_is_saved(said_in("garden", noise_by_bob()));
+}
+
+/* After a gap, the user's other device fetches and saves it only when a list shows it. */
+static void so_is_one_that_only_a_list_has_fetched(void **state)
+{
+    (void)state;
+    archive_begins();
+    ENDS(columba_archive_sync(store, nullptr), OK);
+    const struct id message = written("garden", noise_by_bob());
+    node->has_gap = true;
+    assert_comes_once_it_is_saved(message);
+}
+
 static void a_message_that_no_device_has_saved_is_seldom_looked_for(void **state)
 {
     (void)state;
     archive_begins();
-    struct content noise = text_by("bob", "noise\xff");
-    noise.type = COLUMBA_TYPE_SECURE;
-    said_in("garden", noise);
+    said_in("garden", noise_by_bob());
     pass(30 * MINUTE);
     asked(MESSAGE_WIDE_READ);
     pass(15 * MINUTE);
@@ -170,6 +188,7 @@ int test_store_timed_recovery(void)
         ARCHIVE_TEST(a_recovery_finds_a_message_behind_many_plain_ones),
         ARCHIVE_TEST(a_new_archive_gets_what_the_store_has_trimmed),
         ARCHIVE_TEST(an_unreadable_message_is_taken_from_the_archive_once_it_is_saved),
+        ARCHIVE_TEST(so_is_one_that_only_a_list_has_fetched),
         ARCHIVE_TEST(a_message_that_no_device_has_saved_is_seldom_looked_for),
     };
     return cmocka_run_group_tests(tests, nullptr, nullptr);
