@@ -1,11 +1,14 @@
 #include "tests/unit/client/model/model_device.h"
 
+#include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/sendfile.h>
 #include <sys/stat.h>
 
 #include "base/assert.h"
+#include "tests/unit/support/directory.h"
 
 struct devices devices;
 const char *const user_names[USERS + 1] = {"ann", "ben", "cat", "guest"};
@@ -87,15 +90,41 @@ bool device_approve([[maybe_unused]] const struct device *device, [[maybe_unused
 #endif
 }
 
-static void folder_replace(const struct device *device, const char *from, const char *to)
+static void file_copy(int from_folder, int to_folder, const char *name)
 {
-    char command[2 * PATH_MAX];
-    COLUMBA_ASSERT(device->client == nullptr);
-    snprintf(command, sizeof command, "cd '%s' && rm -rf %s%s && cp -r %s%s %s%s", devices.folder,
-             device->label, to, device->label, from, device->label, to);
-    if (system(command) != 0) {
-        story_fail("%s fails", command);
+    const int from = openat(from_folder, name, O_RDONLY | O_CLOEXEC);
+    const int to = openat(to_folder, name, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+    ssize_t size;
+    do {
+        size = sendfile(to, from, nullptr, INT_MAX);
+    } while (size > 0);
+    if (size < 0 || close(from) != 0 || close(to) != 0) {
+        story_fail("cannot copy %s", name);
     }
+}
+
+static void folder_replace(const struct device *device, const char *from_suffix,
+                           const char *to_suffix)
+{
+    char path[PATH_MAX];
+    COLUMBA_ASSERT(device->client == nullptr);
+    snprintf(path, sizeof path, "%s/%s%s", devices.folder, device->label, from_suffix);
+    DIR *from = opendir(path);
+    snprintf(path, sizeof path, "%s/%s%s", devices.folder, device->label, to_suffix);
+    if (access(path, F_OK) == 0) {
+        directory_destroy(strdup(path));
+    }
+    const int to = mkdir(path, 0700) == 0 ? open(path, O_DIRECTORY | O_CLOEXEC) : -1;
+    if (from == nullptr || to < 0) {
+        story_fail("cannot replace %s", path);
+    }
+    for (const struct dirent *entry; (entry = readdir(from)) != nullptr;) {
+        if (entry->d_name[0] != '.') {
+            file_copy(dirfd(from), to, entry->d_name);
+        }
+    }
+    closedir(from);
+    close(to);
 }
 
 void device_copy_files(const struct device *device)
