@@ -213,7 +213,7 @@ static void what_is_asked_where_the_nodes_have_lost_something(void **state)
          "2 1 setbacks! 1 0 changes! 0! changes! 1! setbacks 2 version roster+ members SEND "
          "counts!");
     ASKS(to_say(ann), "2 version SEND counts!");
-    ASKS(to_say(bob), "2 1 setbacks version members SEND counts!");
+    ASKS(to_say(bob), "2 1 setbacks version roster+ members SEND counts!");
     change(bob, members_add, "carl");
     epoch_register(2)->key[0] = '\0';
     say(ann, "in another group");
