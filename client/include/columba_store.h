@@ -580,7 +580,7 @@ struct columba_archive_status {
     struct columba_error_info error;
     bool is_current;     /* the recovery key restores all that this device has, or is sent */
     bool keeps_key;      /* columba_archive_key has yet to return it */
-    bool is_recovering;  /* it keeps a key that reads as much as the recovery key */
+    bool is_recovering;  /* it keeps the other devices' snapshots, for a last round */
     bool is_key_exposed; /* a device was removed that may have kept the recovery key */
 };
 

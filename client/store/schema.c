@@ -193,6 +193,10 @@ static const char *const migrations[] = {
            "ALTER TABLE conversation ADD COLUMN may_send INTEGER NOT NULL DEFAULT 0;"
            "ALTER TABLE conversation ADD COLUMN may_add INTEGER NOT NULL DEFAULT 0;"
            "ALTER TABLE conversation ADD COLUMN retention_s INTEGER NOT NULL DEFAULT 0;"
+           /* archive_file.h and hidings.c. `secret` is x'00' until the snapshots are fetched. */
+           "CREATE TABLE snapshot (row BLOB PRIMARY KEY, content BLOB NOT NULL);"
+           "UPDATE archive SET secret = x'00' WHERE recovery AND secret ISNULL;"
+           "ALTER TABLE archive ADD COLUMN needs_hidings INTEGER NOT NULL DEFAULT 0;"
            /* chat/reconcile.h */
            "ALTER TABLE conversation ADD COLUMN unchecked BLOB;"
            "CREATE INDEX conversation_unchecked ON conversation (number) WHERE unchecked NOTNULL;"

@@ -442,7 +442,7 @@ static void save(struct archive *archive)
     }
 }
 
-#define LOADING snapshots_add, revision_check, load
+#define LOADING archive_recovery_fetch, snapshots_add, revision_check, load, hidings_apply
 #define OPENING key_read, key_follow, head_check, trust_check, old_copy_check, LOADING
 #define SAVING key_judge, successor_announce, entry_key_publish, head_raise, save, revision_raise
 #define DELETING snapshots_delete, rows_delete, key_forget, run_done
@@ -458,14 +458,24 @@ static void branch(struct archive *archive, bool is_taken, const archive_step *s
     }
 }
 
+#define NEEDS_KEY_TEXT                                                                             \
+    "the recovery was interrupted while it needed the recovery key, which is never stored: "       \
+    "enter the key again"
+
 /* Sharing is a sync that names a device. That device has no keys for earlier messages, so its first
  * load must find those of a catch-up or a recovery too. */
 static void sync_end(struct archive *archive)
 {
     static const archive_step steps[] = {keys_fetch, entry_keys_give, key_give, run_done};
+    const bool needs_key = archive_file_state(run_file_begin(archive, DATABASE_READ)).needs_key;
+    if (!run_file_end(archive)) {
+        return;
+    }
     if (run_is_sharing(&archive->run)) {
         archive->run.steps = steps;
         run_next(archive);
+    } else if (needs_key) {
+        run_fail(archive, ERR_NOT_FOUND, NEEDS_KEY_TEXT);
     } else {
         run_done(archive);
     }
@@ -492,9 +502,9 @@ static void gap_close(struct archive *archive)
 static void predecessor_drain(struct archive *archive)
 {
     static const archive_step steps[] = {
-        key_read, key_follow,       old_copy_check,       revision_check,
-        load,     archive_recover,  predecessor_remember, key_make,
-        head_put, predecessor_copy, key_keep_new,         run_done};
+        key_read, key_follow,       old_copy_check,  archive_recovery_fetch, revision_check,
+        load,     hidings_apply,    archive_recover, predecessor_remember,   key_make,
+        head_put, predecessor_copy, key_keep_new,    snapshots_add,          run_done};
     branch(archive, archive_file_state(run_file_begin(archive, DATABASE_READ)).has_key, steps);
 }
 
@@ -524,16 +534,15 @@ static void merge_branch(struct archive *archive)
 }
 
 /* A key that is given takes the place of the first step. */
-static const archive_step creating[] = {predecessor_drain, key_make, head_put, key_keep_new,
-                                        run_done};
+static const archive_step creating[] = {predecessor_drain, key_make,      head_put,
+                                        key_keep_new,      snapshots_add, run_done};
 static const archive_step joining[] = {key_take,    head_check, shared_compare, key_keep,
                                        trust_check, LOADING,    load_done};
 /* The store's next run loads it. */
 static const archive_step accepting[] = {key_offer_take, head_check, key_keep, run_done};
 static const archive_step recovering[] = {
-    NULL,        head_check,     key_compare, merge_branch,  key_keep_to_recover,
-    trust_check, old_copy_check, LOADING,     hidings_apply, archive_recover,
-    load_done};
+    NULL,        head_check,     key_compare, merge_branch,    key_keep_to_recover,
+    trust_check, old_copy_check, LOADING,     archive_recover, load_done};
 static const archive_step syncing[] = {OPENING,           lookup_run,      SAVING,  gap_close,
                                        recovery_continue, snapshots_renew, sync_end};
 static const archive_step catching_up[] = {archive_catch_up, run_done};
@@ -548,7 +557,8 @@ static bool has_caught_up(const struct columba_store *store, const struct archiv
     if (state->trust != TRUST_GRANTED || store->secure == NULL) {
         return false;
     }
-    if (state->is_loading || state->last_unsaved > 0 || state->recovery == RECOVERY_BEGUN) {
+    if (state->is_loading || state->needs_hidings || state->last_unsaved > 0 ||
+        state->recovery == RECOVERY_BEGUN) {
         return false;
     }
     return escrow_is_complete(store->secure->device);
@@ -793,6 +803,11 @@ void columba_archive_status_get(struct columba_store *store,
         error_fill(&out_status->error, database->error, "%s", database->text);
     } else if (state.is_key_unread && !keeps_key) {
         error_fill(&out_status->error, ERR_NOT_FOUND, "%s", LOST_KEY_TEXT);
+    } else if (state.needs_key) {
+        const bool may_be_fetching = store->archive->run.future != NULL;
+        if (out_status->error.code == COLUMBA_ERROR_OK && !may_be_fetching) {
+            error_fill(&out_status->error, ERR_NOT_FOUND, "%s", NEEDS_KEY_TEXT);
+        }
     } else if (lacks_messages) {
         if (out_status->error.code == COLUMBA_ERROR_OK && !state.is_loading) {
             error_fill(&out_status->error, ERR_OLDER_COPY, "%s", OLD_COPY_TEXT);

@@ -3,7 +3,6 @@
 #include <sodium.h>
 #include <stdio.h>
 
-#include "base/assert.h"
 #include "client/store/chat/chat.h"
 
 struct archive_state archive_file_state(struct database *database)
@@ -12,7 +11,8 @@ struct archive_state archive_file_state(struct database *database)
     sqlite3_stmt *row = database_ask(database,
                                      "SELECT is_loading, cursor, loaded, refused,"
                                      " (SELECT max(number) FROM unsaved), recovery, length(key),"
-                                     " trust, is_exposed, has_skipped, has_news FROM archive",
+                                     " trust, is_exposed, has_skipped, has_news,"
+                                     " length(secret), needs_hidings FROM archive",
                                      NO_VALUES);
     if (database_row(database, row)) {
         struct slice cursor = column_bytes(row, 1);
@@ -24,6 +24,10 @@ struct archive_state archive_file_state(struct database *database)
                                        .is_exposed = column_number(row, 8) != 0,
                                        .has_skipped = column_number(row, 9) != 0,
                                        .has_news = column_number(row, 10) != 0,
+                                       .needs_snapshots = column_number(row, 11) > 0,
+                                       .needs_key = column_number(row, 11) == 1 &&
+                                                    column_number(row, 6) <= 1,
+                                       .needs_hidings = column_number(row, 12) != 0,
                                        .is_loading = column_number(row, 0) != 0,
                                        .loaded = column_number(row, 2),
                                        .refused = column_number(row, 3),
@@ -110,14 +114,6 @@ void archive_file_mark_key_unread(struct database *database)
     database_do_once(database, "UPDATE archive SET key = x'00'");
 }
 
-/* Whoever enters the key has read it. */
-void archive_file_recovery_begin(struct database *database, const struct archive_keys *keys)
-{
-    COLUMBA_ASSERT(archive_keys_have_recovery(keys));
-    archive_file_recovery_set(database, RECOVERY_BEGUN);
-    archive_file_forget_key(database, keys);
-}
-
 void archive_file_trust_raise(struct database *database, enum archive_trust trust)
 {
     database_do(database, "UPDATE archive SET trust = ?1 WHERE trust < ?1",
@@ -134,11 +130,19 @@ void archive_file_forget(struct database *database, const struct archive_keys *k
 
 void archive_file_forget_key(struct database *database, const struct archive_keys *keys)
 {
-    database_do(
-        database,
-        "UPDATE archive SET key = x'', shared = ?1, secret = CASE WHEN recovery THEN ?2 END",
-        VALUES(of_bytes(slice_of(&keys->shared, sizeof(keys->shared))),
-               of_bytes(slice_of(keys->secret, sizeof(keys->secret)))));
+    database_do(database,
+                "UPDATE archive SET key = x'', shared = ?1,"
+                " secret = CASE WHEN secret NOTNULL AND length(key) > 1 THEN ?2 ELSE secret END",
+                VALUES(of_bytes(slice_of(&keys->shared, sizeof(keys->shared))),
+                       of_bytes(slice_of(keys->secret, sizeof(keys->secret)))));
+}
+
+/* ---- a recovery ---- */
+
+void archive_file_recovery_begin(struct database *database)
+{
+    archive_file_recovery_set(database, RECOVERY_BEGUN);
+    database_do_once(database, "UPDATE archive SET secret = x'00'");
 }
 
 void archive_file_recovery_set(struct database *database, uint64_t recovery)
@@ -146,9 +150,35 @@ void archive_file_recovery_set(struct database *database, uint64_t recovery)
     database_do(database, "UPDATE archive SET recovery = ?1", VALUES(of_number(recovery)));
     if (recovery == RECOVERY_NONE) {
         database_do_once(database, "UPDATE archive SET secret = NULL; DELETE FROM missed;"
-                                   "DELETE FROM missed_deletion;"
+                                   "DELETE FROM missed_deletion; DELETE FROM snapshot;"
                                    "UPDATE conversation SET gathered_ms = 0 WHERE gathered_ms");
     }
+}
+
+void archive_file_snapshot_put(struct database *database, struct slice row, struct slice content)
+{
+    database_do(database, "REPLACE INTO snapshot VALUES (?1, coalesce(?2, x''))",
+                VALUES(of_bytes(row), of_bytes(content)));
+}
+
+bool archive_file_snapshot_get(struct database *database, struct slice row, struct mls_buffer *out)
+{
+    sqlite3_stmt *found = database_ask(database, "SELECT content FROM snapshot WHERE row = ?1",
+                                       VALUES(of_bytes(row)));
+    const bool is_found = database_row(database, found);
+    if (is_found) {
+        mls_write_bytes(out, column_bytes(found, 0));
+    }
+    database_enough(found);
+    if (out->failed) {
+        database_fail(database, ERR_NO_MEMORY, error_text(ERR_NO_MEMORY));
+    }
+    return is_found;
+}
+
+void archive_file_snapshots_fetched(struct database *database)
+{
+    database_do_once(database, "UPDATE archive SET secret = NULL");
 }
 
 /* ---- entry keys ---- */
@@ -261,7 +291,8 @@ void archive_file_loaded(struct database *database, struct slice next, uint64_t 
 {
     database_do(database,
                 "UPDATE archive SET cursor = ?1, is_loading = ?1 != x'',"
-                " loaded = loaded + ?2, refused = refused + ?3",
+                " loaded = loaded + ?2, refused = refused + ?3,"
+                " needs_hidings = needs_hidings OR ?2",
                 VALUES(of_bytes(next), of_number(loaded), of_number(refused)));
 }
 

@@ -6,6 +6,7 @@
 #ifndef COLUMBA_CLIENT_STORE_ARCHIVE_FILE_H
 #define COLUMBA_CLIENT_STORE_ARCHIVE_FILE_H
 
+#include "client/mls/crypto/codec.h"
 #include "client/store/archive/archive_entry.h"
 #include "client/store/internal.h"
 
@@ -29,6 +30,9 @@ struct archive_state {
     bool has_skipped; /* a message that was too large */
     bool has_news;    /* revision.c */
     uint64_t recovery;
+    bool needs_snapshots; /* the recovery has yet to fetch them */
+    bool needs_key;       /* … and the file has no key from an earlier release that opens them */
+    bool needs_hidings;   /* hidings.c */
     bool is_loading;
     uint8_t cursor[2 * COLUMBA_ROW_KEY_MAX_BYTES];
     size_t cursor_bytes;
@@ -52,11 +56,20 @@ void archive_file_forget(struct database *database, const struct archive_keys *k
 
 /* The store has just made the archive. It records only that the key is unread, never the key. */
 void archive_file_mark_key_unread(struct database *database);
-/* Keeps the secret key that follows from the recovery key, until the recovery has ended. */
-void archive_file_recovery_begin(struct database *database, const struct archive_keys *keys);
-/* Erases a stored recovery key, or that mark. The secret key stays until a recovery has ended. */
+/* Erases a stored recovery key, or that mark. If a recovery still needs the stored key, the secret
+ * key that follows from it takes its place until the snapshots are fetched. */
 void archive_file_forget_key(struct database *database, const struct archive_keys *keys);
+
+/* Records that the snapshots must be fetched, never the key that opens them. */
+void archive_file_recovery_begin(struct database *database);
+/* RECOVERY_NONE erases all that the recovery has kept. */
 void archive_file_recovery_set(struct database *database, uint64_t recovery);
+/* `row`: its last one on the nodes. `content` is decrypted, or empty if it did not open. */
+void archive_file_snapshot_put(struct database *database, struct slice row, struct slice content);
+/* Appends its content. False: it was written after the snapshots were fetched. */
+bool archive_file_snapshot_get(struct database *database, struct slice row, struct mls_buffer *out);
+/* Also erases a secret key that an earlier release has stored. */
+void archive_file_snapshots_fetched(struct database *database);
 
 void archive_file_entry_key_add(struct database *database, const struct entry_key *key);
 /* The one that an entry names, if the store has it. */

@@ -162,7 +162,8 @@ static bool key_store(struct archive *archive, enum archive_trust trust, bool re
     archive_file_trust_raise(database, trust);
     archive_file_load_begin(database);
     if (recovers) {
-        archive_file_recovery_begin(database, &archive->run.keys);
+        archive_file_forget_key(database, &archive->run.keys); /* whoever enters it has read it */
+        archive_file_recovery_begin(database);
     } else if (trust == TRUST_GRANTED) {
         archive_file_mark_key_unread(database);
     }

@@ -8,6 +8,11 @@
  * and after a grace period for senders that had not noticed. Each call of sync or share adds one. A
  * round that is dropped begins again, without the histories and texts that it had finished.
  *
+ * The recovery key also opens the snapshots of every future device, so neither it nor its secret
+ * key is stored. A *fetch* decrypts the snapshots that exist when the user enters the key, and the
+ * store keeps their contents until the last round. A later snapshot is of a device that was not
+ * lost, and that saves its messages itself.
+ *
  * A single round also serves for an archive that the store merges, and for the checkpoints that
  * this device has made at a gap (checkpoint.h).
  */
@@ -26,7 +31,7 @@
 #define OVERLAP_MS (UINT64_C(24) * 3600 * 1000)
 /* With more, the nodes are taken to be out of reach, and the round ends. */
 #define RETRYABLE_ERRORS_MAX 8u
-/* The last round is repeated until its texts are saved. The secret key stays as long. */
+/* The last round is repeated until its texts are saved. The snapshots stay as long. */
 #define PURGE_RETRIES_MAX 3u
 
 static void snapshot_ask(struct archive *archive);
@@ -286,13 +291,11 @@ static void state_replay(struct archive *archive, struct slice state)
 }
 
 /* One that does not open was cut off while it was written, so its secrets were never used. */
-static void snapshot_open(struct archive *archive)
+static void snapshot_replay(struct archive *archive, struct slice content)
 {
-    const struct archive_keys *keys = &archive->run.keys;
     struct recovery_round *round = &archive->run.round;
     struct replay *replay = &round->missed.replay;
-    struct reader plain = reader_of(
-        box_unwrap(keys->shared.escrow.wrapping, keys->secret, round->box.data, round->box.size));
+    struct reader plain = reader_of(content);
     replay->conversation = reader_id(&plain);
     replay->credential = mls_read_vector(&plain);
     if (plain.failed ||
@@ -304,6 +307,37 @@ static void snapshot_open(struct archive *archive)
     state_replay(archive, reader_bytes(&plain, reader_left(&plain)));
 }
 
+static void snapshot_open(struct archive *archive)
+{
+    const struct archive_keys *keys = &archive->run.keys;
+    struct recovery_round *round = &archive->run.round;
+    const struct slice content =
+        box_unwrap(keys->shared.escrow.wrapping, keys->secret, round->box.data, round->box.size);
+    if (round->kind == ROUND_MERGE) {
+        snapshot_replay(archive, content);
+        return;
+    }
+    COLUMBA_ASSERT(round->kind == ROUND_FETCH);
+    archive_file_snapshot_put(run_file_begin(archive, DATABASE_WRITE),
+                              slice_of(&round->row, sizeof(round->row)), content);
+    if (run_file_end(archive)) {
+        snapshot_ask(archive);
+    }
+}
+
+/* A device with a snapshot that was not fetched keeps them all, for another recovery. */
+static void fetched_replay(struct archive *archive)
+{
+    struct recovery_round *round = &archive->run.round;
+    mls_buffer_clear(&round->box);
+    round->missed.replay.is_incomplete |=
+        !archive_file_snapshot_get(run_file_begin(archive, DATABASE_READ),
+                                   slice_of(&round->row, sizeof(round->row)), &round->box);
+    if (run_file_end(archive)) {
+        snapshot_replay(archive, mls_buffer_done(&round->box));
+    }
+}
+
 static void part_take(struct archive *archive, struct slice part)
 {
     struct recovery_round *round = &archive->run.round;
@@ -312,10 +346,12 @@ static void part_take(struct archive *archive, struct slice part)
         mls_buffer_clear(&round->box);
     }
     mls_write_bytes(&round->box, part);
-    if (index + 1 == bytes_get_u16_be(round->row.parts) && !round->box.failed) {
-        snapshot_open(archive);
-    } else {
+    if (index + 1 != bytes_get_u16_be(round->row.parts) || round->box.failed) {
         snapshot_ask(archive);
+    } else if (round->kind == ROUND_RECOVERY) {
+        fetched_replay(archive);
+    } else {
+        snapshot_open(archive);
     }
 }
 
@@ -476,6 +512,15 @@ static void device_purge(struct archive *archive)
             device_purged);
 }
 
+static void fetch_end(struct archive *archive)
+{
+    archive_file_snapshots_fetched(run_file_begin(archive, DATABASE_WRITE));
+    if (run_file_end(archive)) {
+        run_round_clear(archive);
+        run_next(archive);
+    }
+}
+
 static void snapshot_scan(struct archive *archive, struct slice cursor);
 
 static void snapshot_told(struct archive *archive, const struct columba_future *answer)
@@ -498,7 +543,7 @@ static void snapshot_told(struct archive *archive, const struct columba_future *
         round->missed.replay.is_incomplete = false;
     }
     if (!has_row) {
-        deletion_ask(archive);
+        (round->kind == ROUND_FETCH ? fetch_end : deletion_ask)(archive);
         return;
     }
     const bool is_lost =
@@ -510,7 +555,7 @@ static void snapshot_told(struct archive *archive, const struct columba_future *
         round->row = *row;
         device_skip(&round->row);
         snapshot_ask(archive);
-    } else if (!round->is_gathered) {
+    } else if (!round->is_gathered && round->kind != ROUND_FETCH) {
         round->is_gathered = true;
         inbox_ask(archive, NULL);
     } else {
@@ -591,6 +636,20 @@ static void round_begin(struct archive *archive, enum round_kind kind)
     round->packages = mls_buffer_of(memory_system());
 }
 
+void archive_recovery_fetch(struct archive *archive)
+{
+    const bool is_due = archive_file_state(run_file_begin(archive, DATABASE_READ)).needs_snapshots;
+    if (!run_file_end(archive)) {
+        return;
+    }
+    if (is_due && !sodium_is_zero(archive->run.keys.secret, BOX_KEY_BYTES)) {
+        round_begin(archive, ROUND_FETCH);
+        entry_keys_fetch(archive, snapshot_ask);
+    } else {
+        run_next(archive);
+    }
+}
+
 void archive_recover_foreign(struct archive *archive)
 {
     COLUMBA_ASSERT(archive->run.is_foreign);
@@ -610,6 +669,15 @@ void archive_catch_up(struct archive *archive)
     }
 }
 
+/* The snapshots of the devices that remain would open what is sent after the removal. */
+static void recovery_abandon(struct archive *archive)
+{
+    archive_file_recovery_set(run_file_begin(archive, DATABASE_WRITE), RECOVERY_NONE);
+    if (run_file_end(archive)) {
+        run_next(archive);
+    }
+}
+
 static void devices_told(struct archive *archive, const struct columba_future *answer)
 {
     (void)answer;
@@ -618,9 +686,11 @@ static void devices_told(struct archive *archive, const struct columba_future *a
     round_begin(archive, ROUND_RECOVERY);
     round->is_last = round->recovery > RECOVERY_UNLISTED && round->begun_ms >= round->recovery;
     const bool is_newly_listed = round->recovery == RECOVERY_UNLISTED && run->devices.is_listed;
-    if (run->future != NULL || round->recovery == RECOVERY_BEGUN || is_newly_listed ||
-        round->is_last) {
-        entry_keys_fetch(archive, snapshot_ask); /* none were left for it while it was unlisted */
+    if (round->recovery > RECOVERY_UNLISTED && !run->devices.is_listed) {
+        recovery_abandon(archive);
+    } else if (run->future != NULL || round->recovery == RECOVERY_BEGUN || is_newly_listed ||
+               round->is_last) {
+        snapshot_ask(archive);
     } else {
         run_next(archive);
     }
@@ -629,11 +699,12 @@ static void devices_told(struct archive *archive, const struct columba_future *a
 void archive_recover(struct archive *archive)
 {
     struct run *run = &archive->run;
-    run->round.recovery = archive_file_state(run_file_begin(archive, DATABASE_READ)).recovery;
+    const struct archive_state state = archive_file_state(run_file_begin(archive, DATABASE_READ));
+    run->round.recovery = state.recovery;
     if (!run_file_end(archive)) {
         return;
     }
-    if (run->round.recovery == RECOVERY_NONE) {
+    if (state.recovery == RECOVERY_NONE || state.needs_snapshots) {
         run_next(archive);
     } else if (run_origin_read(archive)) {
         run_ask(archive, handover_devices(archive->store->secure, &run->devices, &run->call),

@@ -26,6 +26,7 @@ typedef void (*archive_heard)(struct archive *archive, const struct columba_futu
 
 /* archive_recovery.c */
 enum round_kind {
+    ROUND_FETCH,    /* replays nothing, and stores the snapshots for the rounds of a recovery */
     ROUND_RECOVERY, /* the snapshots in the store's archive, as archive_state.recovery says */
     ROUND_MERGE,    /* those in another archive, once */
     ROUND_CATCH_UP, /* this device's checkpoints */
@@ -178,6 +179,9 @@ void entry_keys_fetch(struct archive *archive, archive_step fetched);
 
 /* ---- archive_recovery.c ---- */
 
+/* A step: stores all that a recovery needs the recovery key for, if that is due and the run has it.
+ */
+void archive_recovery_fetch(struct archive *archive);
 /* A step: decrypts what was sent to the user's lost devices, if a round of that is due. */
 void archive_recover(struct archive *archive);
 /* A step: the same from the archive that the run merges. */

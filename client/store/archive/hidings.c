@@ -1,12 +1,22 @@
 /*
  * An archive keeps a message that the user has deleted for themselves, if no device has saved to it
- * since. So after a merge or a recovery has loaded one, the store goes through the user's signed
- * hidings (secure/messages/deletion.c), one conversation after the other.
+ * since. The event of that may have come before the load, or never. So after each load, the store
+ * goes through the user's signed hidings (secure/messages/deletion.c), conversation by
+ * conversation.
  */
 #include "client/secure/device.h"
 #include "client/store/archive/archive_run.h"
 
 static void page_ask(struct archive *archive);
+
+static void hidings_end(struct archive *archive)
+{
+    database_do_once(run_file_begin(archive, DATABASE_WRITE),
+                     "UPDATE archive SET needs_hidings = 0");
+    if (run_file_end(archive)) {
+        run_next(archive);
+    }
+}
 
 static void conversation_next(struct archive *archive)
 {
@@ -25,7 +35,7 @@ static void conversation_next(struct archive *archive)
     }
     database_enough(row);
     if (run_file_end(archive)) {
-        (is_found ? page_ask : run_next)(archive);
+        (is_found ? page_ask : hidings_end)(archive);
     }
 }
 
@@ -94,6 +104,9 @@ static void page_ask(struct archive *archive)
 
 void hidings_apply(struct archive *archive)
 {
+    const bool is_due = archive_file_state(run_file_begin(archive, DATABASE_READ)).needs_hidings;
     archive->run.hidings.number = 0;
-    conversation_next(archive);
+    if (run_file_end(archive)) {
+        (is_due || archive->run.is_foreign ? conversation_next : run_next)(archive);
+    }
 }

@@ -22,7 +22,7 @@ static bool restart_note(struct archive *archive)
     struct database *database = run_file_begin(archive, DATABASE_MAKE_SURE);
     archive_file_load_again(database);
     if (archive_keys_have_recovery(&archive->run.keys)) {
-        archive_file_recovery_set(database, RECOVERY_BEGUN);
+        archive_file_recovery_begin(database);
     } else {
         database_do(database, "UPDATE owner SET unrecovered = ?1",
                     VALUES(partition_of(&archive->run.keys)));

@@ -59,16 +59,7 @@ static bool key_run(struct archiving *it)
 
 static bool forget_run(struct archiving *it)
 {
-    struct columba_archive_status status;
-    if (!finish(it, columba_archive_forget_key(it->store, NULL), "erasing the key of")) {
-        return false;
-    }
-    columba_archive_status_get(it->store, &status);
-    if (status.is_recovering) {
-        tool_say(it->tool, "this device keeps an equally powerful key until its recovery ends: "
-                           "once it is linked, run 'archive sync', and again two minutes later");
-    }
-    return true;
+    return finish(it, columba_archive_forget_key(it->store, NULL), "erasing the key of");
 }
 
 static bool sync_run(struct archiving *it)

@@ -36,7 +36,7 @@ public struct ArchiveStatus: Hashable, Decodable, Sendable {
     public let isCurrent: Bool
     /// `Device.archiveKey()` has yet to return the recovery key.
     public let keepsKey: Bool
-    /// Until the recovery ends, this device keeps a key that reads as much as the recovery key.
+    /// Until the recovery ends, this device keeps the decryption state of the user's other devices.
     public let isRecovering: Bool
     /// A device was removed that may have kept the recovery key. If it was stolen, replace the key.
     public let isKeyExposed: Bool

@@ -91,6 +91,23 @@ static inline void device_is_replaced(void)
     device_opens();
 }
 
+static inline struct columba_secure *laptop_link(void)
+{
+    char name[128];
+    snprintf(name, sizeof(name), "%s/laptop.keys", folder);
+    struct columba_secure *laptop = columba_secure_open(
+        client,
+        &(struct columba_secure_new){
+            .path = name, .user = "alice", .device = "laptop", .flags = COLUMBA_SECURE_PLAIN_FILE},
+        NULL);
+    struct columba_future *person = columba_secure_person(laptop, NULL, NULL);
+    settle();
+    const char *digits = columba_future_secure_person(person)->digits;
+    ENDS(columba_secure_link_without_archive(world.open.secure, "laptop", digits, NULL), OK);
+    columba_future_destroy(person);
+    return laptop;
+}
+
 static inline uint64_t alice_says(const char *text)
 {
     uint64_t number;
@@ -107,12 +124,45 @@ static inline struct columba_archive_status archive_now(void)
     return status;
 }
 
+static inline size_t snapshot_count(void)
+{
+    struct recovery_key parsed;
+    uint8_t partition[sizeof("alice") + ID_BYTES] = "alice";
+    assert_true(recovery_key_from_text(key, &parsed));
+    const struct id own = recovery_key_partition(&parsed);
+    memcpy(partition + sizeof("alice"), own.bytes, ID_BYTES);
+    sodium_memzero(&parsed, sizeof(parsed));
+    const struct columba_row_range range = {.table = "mls history keys",
+                                            .partition = partition,
+                                            .partition_bytes = sizeof(partition),
+                                            .from = "s",
+                                            .from_bytes = 1};
+    struct columba_future *scan = columba_row_scan(client, &range, NULL);
+    settle();
+    const size_t count = columba_future_rows(scan)->row_count;
+    columba_future_destroy(scan);
+    return count;
+}
+
+/* The row of an archive that has just begun, before its snapshots. */
+static inline struct group_value *archive_head(void)
+{
+    return &group_values[group_value_count - 1 - snapshot_count()];
+}
+
+/* Their keys begin with a device's or the recovery key's public key. */
+static inline bool scans_keys_or_snapshots(const struct message_wide_read *read)
+{
+    return read->from.size > BOX_KEY_BYTES;
+}
+
 static inline void archive_begins(void)
 {
     ground.syncs = 0;
     ENDS(columba_archive_create(store, NULL), OK);
-    assert_int_equal(ground.syncs, 1); /* the user is shown the key now */
+    const unsigned syncs = ground.syncs;
     OK(columba_archive_key(store, key));
+    assert_int_equal(syncs, 1 + snapshot_count()); /* the user is shown the key now */
 }
 
 static inline bool archive_has_key(const char *text)

@@ -178,7 +178,7 @@ static bool gives_a_row_a_page(struct fake_node *whose, const struct message *re
         for (columns_seen = 0; wide_column_next(&columns, &column_seen); columns_seen++) {
         }
     }
-    if (request->type != MESSAGE_WIDE_READ) {
+    if (request->type != MESSAGE_WIDE_READ || scans_keys_or_snapshots(&request->wide_read)) {
         return false;
     }
     struct message_wide_read read = request->wide_read;
@@ -354,12 +354,12 @@ static void what_was_altered_is_counted_over_all_pages_and_anew_with_each_join(v
 {
     (void)state;
     archive_begins();
-    struct group_value *head = &group_values[group_value_count - 1];
+    struct group_value *head = archive_head(), *entries = &group_values[group_value_count];
     for (unsigned i = 0; i < 3; i++) {
         laptop_saves("yard", "text");
     }
-    head[1].bytes[head[1].size - 1] ^= 1;
-    head[3].bytes[head[3].size - 1] ^= 1;
+    entries[0].bytes[entries[0].size - 1] ^= 1;
+    entries[2].bytes[entries[2].size - 1] ^= 1;
     for (unsigned by_rows = 0; by_rows < 2; by_rows++) {
         world.script = by_rows ? gives_a_row_a_page : NULL;
         ENDS(columba_archive_join(store, key, NULL), CORRUPT);
@@ -485,25 +485,6 @@ static void a_place_in_the_archive_is_as_long_as_a_cursor_may_be(void **state)
 
 /* ---- snapshots ---- */
 
-static size_t snapshot_count(void)
-{
-    struct recovery_key parsed;
-    uint8_t partition[sizeof("alice") + ID_BYTES] = "alice";
-    assert_true(recovery_key_from_text(key, &parsed));
-    const struct id own = recovery_key_partition(&parsed);
-    memcpy(partition + sizeof("alice"), own.bytes, ID_BYTES);
-    const struct columba_row_range range = {.table = "mls history keys",
-                                            .partition = partition,
-                                            .partition_bytes = sizeof(partition),
-                                            .from = "s",
-                                            .from_bytes = 1};
-    struct columba_future *scan = columba_row_scan(client, &range, NULL);
-    settle();
-    const size_t count = columba_future_rows(scan)->row_count;
-    columba_future_destroy(scan);
-    return count;
-}
-
 static void two_days_of_snapshots_are_kept_until_the_archive_is_deleted(void **state)
 {
     (void)state;
@@ -585,23 +566,6 @@ static void bob_says(const char *text)
     const struct columba_message_send send = {
         .to = "garden", .body = text, .body_bytes = strlen(text)};
     ENDS(columba_secure_send(bob, &send, NULL), OK);
-}
-
-static struct columba_secure *laptop_link(void)
-{
-    char name[128];
-    snprintf(name, sizeof(name), "%s/laptop.keys", folder);
-    struct columba_secure *laptop = columba_secure_open(
-        client,
-        &(struct columba_secure_new){
-            .path = name, .user = "alice", .device = "laptop", .flags = COLUMBA_SECURE_PLAIN_FILE},
-        NULL);
-    struct columba_future *person = columba_secure_person(laptop, NULL, NULL);
-    settle();
-    const char *digits = columba_future_secure_person(person)->digits;
-    ENDS(columba_secure_link_without_archive(world.open.secure, "laptop", digits, NULL), OK);
-    columba_future_destroy(person);
-    return laptop;
 }
 
 /* The laptop then takes the phone's place, so the phone saves nothing later. */
@@ -705,9 +669,9 @@ static void an_archive_is_deleted_by_its_key_also_where_its_head_is_gone(void **
 {
     (void)state;
     archive_begins();
-    const size_t head = group_value_count - 1;
+    struct group_value *head = archive_head();
     laptop_saves("yard", "one");
-    group_values[head].size = 0;
+    head->size = 0;
     ENDS(columba_archive_sync(store, NULL), WRONG_KEY);
     ENDS(columba_archive_delete(store, key, NULL), OK);
     assert_false(archive_now().has_archive);

@@ -9,6 +9,7 @@
 
 #define group_register device_group_register
 #include "client/secure/job.h"
+#include "client/secure/recovery/escrow.h"
 #undef group_register
 
 static struct columba_future *archive_call(unsigned number)
@@ -20,10 +21,26 @@ static struct columba_future *archive_call(unsigned number)
                          : columba_archive_delete(store, NULL, &all);
 }
 
+static uint32_t write_level;
+
+/* Not of snapshots, which the device writes at a level of its own. */
+static bool notes_write_level(struct fake_node *whose, const struct message *request,
+                              struct message *answer)
+{
+    (void)whose;
+    (void)answer;
+    if (request->type == MESSAGE_WIDE_WRITE &&
+        request->wide_write.key.size != sizeof(struct snapshot_row)) {
+        write_level = request->wide_write.consistency;
+    }
+    return false;
+}
+
 static void an_archives_call_fails_with_any_of_its_transactions_and_keeps_its_level(void **state)
 {
     (void)state;
     alice_says("one");
+    world.script = notes_write_level;
     for (unsigned number = 0; number < 4; number++) {
         WITH_EACH_FAILING(ground.begins_left)
         {
@@ -41,8 +58,7 @@ static void an_archives_call_fails_with_any_of_its_transactions_and_keeps_its_le
         assert_int_equal(columba_archive_key(store, key),
                          number == 0 ? COLUMBA_ERROR_OK : COLUMBA_ERROR_NOT_FOUND);
         assert_int_equal(archive_now().has_archive, number < 3);
-        assert_int_equal(world.last[MESSAGE_WIDE_WRITE].wide_write.consistency,
-                         COLUMBA_CONSISTENCY_ALL);
+        assert_int_equal(write_level, COLUMBA_CONSISTENCY_ALL);
         assert_true(number < 2 ||
                     world.last[MESSAGE_WIDE_READ].wide_read.consistency == COLUMBA_CONSISTENCY_ALL);
     }
@@ -449,7 +465,7 @@ static bool holds_the_second_page(struct fake_node *whose, const struct message 
                                   struct message *answer)
 {
     (void)whose;
-    if (request->type != MESSAGE_WIDE_READ) {
+    if (request->type != MESSAGE_WIDE_READ || scans_keys_or_snapshots(&request->wide_read)) {
         return false;
     }
     struct message_wide_read read = request->wide_read;

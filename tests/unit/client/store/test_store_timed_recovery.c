@@ -178,6 +178,176 @@ static void a_message_that_no_device_has_saved_is_seldom_looked_for(void **state
     assert_in_range(asked(MESSAGE_WIDE_READ), 1, 20);
 }
 
+/* ---- the recovery key's secret key ---- */
+
+static struct archive_keys archive_keys_now(void)
+{
+    struct archive_keys keys;
+    assert_true(recovery_key_from_text(key, &keys.recovery));
+    archive_keys_derive(&keys);
+    return keys;
+}
+
+static bool files_have_the_secret(void)
+{
+    static const char *const names[] = {"alice", "alice-wal", "alice.keys", "alice.keys-wal"};
+    static uint8_t bytes[8 * MIB];
+    const struct archive_keys keys = archive_keys_now();
+    bool has = false;
+    for (size_t i = 0; i < COUNT(names); i++) {
+        char name[128];
+        snprintf(name, sizeof(name), "%s/%s", folder, names[i]);
+        FILE *file = fopen(name, "rb");
+        assert_true(file != nullptr || strstr(names[i], "-wal") != nullptr);
+        if (file != nullptr) {
+            const size_t size = fread(bytes, 1, sizeof(bytes), file);
+            assert_true(size < sizeof(bytes) && fclose(file) == 0);
+            has |= memmem(bytes, size, keys.secret, sizeof(keys.secret)) != nullptr;
+        }
+    }
+    return has;
+}
+
+static uint64_t store_number(const char *sql)
+{
+    database_begin(&store->database, DATABASE_READ);
+    const uint64_t number = database_number(&store->database, sql);
+    assert_int_equal(database_end(&store->database), COLUMBA_OK);
+    return number;
+}
+
+/* Right after the archive was created, without a sync. */
+static void phone_is_lost(void)
+{
+    alice_says("first");
+    archive_begins();
+    device_closes();
+    bob_sends("unreceived");
+    group_event_count = 0;
+    device_is_replaced();
+}
+
+static void a_new_archive_recovers_what_is_sent_before_its_first_save(void **state)
+{
+    (void)state;
+    phone_is_lost();
+    ENDS(columba_archive_join(store, key, nullptr), OK);
+    assert_int_equal(found("unreceived"), 1);
+}
+
+static void a_recovery_outlives_its_process_without_a_stored_key(void **state)
+{
+    (void)state;
+    phone_is_lost();
+    ENDS(columba_archive_join(store, key, nullptr), OK);
+    assert_true(archive_now().is_recovering);
+    device_closes();
+    assert_false(files_have_the_secret());
+    bob_sends("meanwhile");
+    group_event_count = 0;
+    ENDS(columba_secure_reset(world.open.secure, nullptr), OK);
+    device_opens();
+    ENDS(columba_archive_sync(store, nullptr), OK);
+    assert_int_equal(found("meanwhile"), 1);
+    pass(3 * MINUTE);
+    assert_false(archive_now().is_recovering);
+    assert_int_equal(store_number("SELECT count(*) FROM snapshot"), 0);
+}
+
+/* The store has adopted the archive, and has none of its snapshots. */
+static void recovery_is_interrupted(void)
+{
+    phone_is_lost();
+    database_begin(&store->database, DATABASE_WRITE);
+    database_do_once(&store->database, "CREATE TEMP TRIGGER full BEFORE INSERT ON snapshot"
+                                       " BEGIN SELECT raise(FAIL, 'full'); END");
+    assert_int_equal(database_end(&store->database), COLUMBA_OK);
+    assert_int_not_equal(end_of(columba_archive_join(store, key, nullptr)), COLUMBA_ERROR_OK);
+    device_closes();
+}
+
+static void a_recovery_without_its_snapshots_asks_for_the_key_again(void **state)
+{
+    (void)state;
+    recovery_is_interrupted();
+    assert_false(files_have_the_secret());
+    device_opens();
+    assert_int_equal(archive_now().error.code, COLUMBA_ERROR_NOT_FOUND);
+    ENDS(columba_archive_sync(store, nullptr), NOT_FOUND);
+    assert_true(archive_now().is_recovering && !archive_now().is_current);
+    ENDS(columba_archive_join(store, key, nullptr), OK);
+    assert_int_equal(found("unreceived"), 1);
+    assert_int_equal(archive_now().error.code, COLUMBA_ERROR_OK);
+}
+
+/* Release 0.6.0 has stored `value` in `column`. */
+static void released_recovery_finishes(const char *column, const uint8_t *value)
+{
+    char hex[2 * BOX_KEY_BYTES + 1];
+    char sql[200];
+    sodium_bin2hex(hex, sizeof(hex), value, BOX_KEY_BYTES);
+    snprintf(sql, sizeof(sql), "UPDATE archive SET %s = x'%s'", column, hex);
+    file_do(sql);
+    device_opens();
+    ENDS(columba_archive_forget_key(store, nullptr), OK);
+    device_closes();
+    assert_true(files_have_the_secret());
+    device_opens();
+    ENDS(columba_archive_sync(store, nullptr), OK);
+    assert_int_equal(found("unreceived"), 1);
+    device_closes();
+    assert_false(files_have_the_secret());
+}
+
+static void a_stored_secret_key_finishes_its_recovery_and_is_erased(void **state)
+{
+    (void)state;
+    recovery_is_interrupted();
+    const struct archive_keys keys = archive_keys_now();
+    released_recovery_finishes("secret", keys.secret);
+}
+
+static void a_stored_recovery_key_finishes_its_recovery_and_is_erased(void **state)
+{
+    (void)state;
+    recovery_is_interrupted();
+    const struct archive_keys keys = archive_keys_now();
+    released_recovery_finishes("key", keys.recovery.bytes);
+}
+
+static void a_recovery_ends_when_its_device_is_removed(void **state)
+{
+    (void)state;
+    phone_is_lost();
+    ENDS(columba_secure_reset(world.open.secure, nullptr), OK);
+    ENDS(columba_archive_join(store, key, nullptr), OK);
+    assert_true(store_number("SELECT count(*) FROM snapshot") > 0);
+    struct columba_secure *laptop = laptop_link();
+    ENDS(columba_secure_unlink(laptop, "phone", nullptr), OK);
+    columba_secure_close(laptop);
+    ENDS(columba_archive_sync(store, nullptr), OK);
+    assert_false(archive_now().is_recovering);
+    assert_int_equal(store_number("SELECT count(*) FROM snapshot"), 0);
+}
+
+/* As on a device that was just linked: the hiding comes before the message is loaded. */
+static void a_hiding_holds_in_a_load_that_is_no_recovery(void **state)
+{
+    (void)state;
+    alice_deletes_unsaved(archived_message(false), true);
+    group_event_count = 0;
+    device_is_replaced();
+    const struct archive_keys keys = archive_keys_now();
+    database_begin(&store->database, DATABASE_WRITE);
+    archive_file_adopt(&store->database, &keys);
+    archive_file_trust_raise(&store->database, TRUST_JOINED);
+    archive_file_load_begin(&store->database);
+    assert_int_equal(database_end(&store->database), COLUMBA_OK);
+    ENDS(columba_archive_sync(store, nullptr), OK);
+    assert_int_equal(found("wanted"), 1);
+    assert_int_equal(found("unwanted"), 0);
+}
+
 int test_store_timed_recovery(void)
 {
     const struct CMUnitTest tests[] = {
@@ -190,6 +360,13 @@ int test_store_timed_recovery(void)
         ARCHIVE_TEST(an_unreadable_message_is_taken_from_the_archive_once_it_is_saved),
         ARCHIVE_TEST(so_is_one_that_only_a_list_has_fetched),
         ARCHIVE_TEST(a_message_that_no_device_has_saved_is_seldom_looked_for),
+        ARCHIVE_TEST(a_new_archive_recovers_what_is_sent_before_its_first_save),
+        ARCHIVE_TEST(a_recovery_outlives_its_process_without_a_stored_key),
+        ARCHIVE_TEST(a_recovery_without_its_snapshots_asks_for_the_key_again),
+        ARCHIVE_TEST(a_stored_secret_key_finishes_its_recovery_and_is_erased),
+        ARCHIVE_TEST(a_stored_recovery_key_finishes_its_recovery_and_is_erased),
+        ARCHIVE_TEST(a_recovery_ends_when_its_device_is_removed),
+        ARCHIVE_TEST(a_hiding_holds_in_a_load_that_is_no_recovery),
     };
     return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

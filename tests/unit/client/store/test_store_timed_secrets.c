@@ -176,7 +176,7 @@ static void no_archive_is_shared_that_is_gone_nor_beside_another_call(void **sta
     char name[COLUMBA_NAME_MAX_BYTES + 1] = "";
     ENDS(columba_archive_share(store, "phone", NULL), NOT_FOUND);
     archive_begins();
-    struct group_value *head = &group_values[group_value_count - 1];
+    struct group_value *head = archive_head();
     struct reader columns = reader_of(slice_of(head->bytes, head->size));
     struct wide_column format;
     assert_true(wide_column_next(&columns, &format) && format.expires_ms == 0);
