@@ -184,7 +184,7 @@ static const char *const migrations[] = {
            /* old_copy.c */
            "ALTER TABLE owner ADD COLUMN unrecovered BLOB;"
            "ALTER TABLE owner ADD COLUMN has_unfilled_gap INTEGER NOT NULL DEFAULT 0;"
-           "CREATE INDEX message_unopened ON message (number) WHERE form = 1;"
+           "CREATE INDEX message_unopened ON message (number) WHERE form = 1 AND incoming;"
            /* In format 12, a ciphertext with an opened reaction has the form of a text. */
            "UPDATE owner SET has_forms = 0",
     /* queue/forgotten.c. The settings come with the title. */
@@ -200,6 +200,9 @@ static const char *const migrations[] = {
            /* chat/reconcile.h */
            "ALTER TABLE conversation ADD COLUMN unchecked BLOB;"
            "CREATE INDEX conversation_unchecked ON conversation (number) WHERE unchecked NOTNULL;"
+           /* archive/lookup.c */
+           "DROP INDEX message_unopened;"
+           "CREATE INDEX message_unopened ON message (number) WHERE form = 1;"
            /* resend/wanted.h. `number` is the message's. */
            "CREATE TABLE wanted (number INTEGER PRIMARY KEY, edit_number INTEGER NOT NULL,"
            " secret BLOB, state INTEGER NOT NULL DEFAULT 0, due_ms INTEGER NOT NULL,"

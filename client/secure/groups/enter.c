@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "client/secure/device.h"
+#include "client/secure/device_lists/known.h"
 #include "client/secure/file.h"
 #include "client/secure/groups/unvouched.h"
 #include "client/secure/refusal.h"
@@ -201,6 +202,39 @@ static enum mls_error draft_join(struct device *device, struct slice info,
     return is_welcome ? MLS_OK : MLS_ERR_NOT_A_MEMBER;
 }
 
+/* After a restore the nodes may list a member who was removed. Only the group's devices know, so a
+ * newcomer waits for them, unless their users have removed them all. */
+static void insiders_looked(struct device *device)
+{
+    struct mls_credential_view member;
+    bool has_insider = false;
+    const struct mls_group *group = device->draft->mls;
+    for (uint32_t leaf = 0; !has_insider && mls_group_next_member(group, &leaf, &member); leaf++) {
+        has_insider = leaf != mls_group_own_leaf(group) && known_has(device, &member);
+        if (device->is_over) {
+            return;
+        }
+    }
+    draft_drop(device);
+    if (has_insider) {
+        device->returned(device);
+    } else {
+        device->setback.is_deserted = true;
+        change_read(device, device->places[device->place], info_told);
+    }
+}
+
+static void insiders_look(struct device *device)
+{
+    struct names users;
+    device->group = device->draft;
+    const bool is_listed = group_users(device, &users);
+    device->group = NULL;
+    if (is_listed) {
+        people_look(device, users.names, users.count, insiders_looked);
+    }
+}
+
 /* Into the place that our key has in the group; where it has none, only if the task joins. */
 static void info_read(struct device *device, struct slice info)
 {
@@ -229,6 +263,11 @@ static void info_read(struct device *device, struct slice info)
         draft_drop(device);
         device->group = NULL;
         device->returned(device);
+        return;
+    }
+    if (is_new && device->setback.was_seen && !device->setback.is_deserted) {
+        mls_commit_bundle_clear(&bundle);
+        insiders_look(device);
         return;
     }
     if (device->may_be_invited && !is_new) {
@@ -381,11 +420,9 @@ static void joiner_listed(struct device *device)
     group_return(device, joined_or_not);
 }
 
-/* After a restore the nodes may list a member who was removed. Only the others know. */
 static bool may_join(struct device *device)
 {
-    return device_task(device)->join == JOIN_ALLOWED && !group_is_ours(device) &&
-           !device->setback.was_seen;
+    return device_task(device)->join == JOIN_ALLOWED && !group_is_ours(device);
 }
 
 static void checked_or_astray(struct device *device)

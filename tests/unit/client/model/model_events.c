@@ -245,7 +245,6 @@ static void archive_create(const struct device *device)
     story_add("%s creates an archive", device->label);
     world_call("creating an archive", columba_archive_create(device->store, nullptr));
     store_expect(device, columba_archive_key(device->store, model.recovery_keys[device->user]));
-    world_call("filling the archive", columba_archive_sync(device->store, nullptr));
 }
 
 static void device_link(const struct device *sponsor)

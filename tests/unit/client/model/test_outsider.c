@@ -1,6 +1,6 @@
 /*
  * After a restore, a device may not join a group by itself. Its message waits, and leaves once
- * another member's device is online, although that one sends nothing.
+ * another member's device is online, although that one sends nothing. It joins if none is left.
  */
 #include <stdlib.h>
 #include <sys/wait.h>
@@ -92,6 +92,22 @@ static void a_device_that_has_not_taken_its_welcome_adds_one(void)
     ann_lets_in(laptop, ben);
 }
 
+static void a_group_without_a_linked_device_is_joined(void)
+{
+    struct device *ann = device_install(ANN, nullptr);
+    device_close(club_loses_commit(ann), DEVICE_GONE);
+    device_open(ann);
+    say(ann);
+    device_close(ann, DEVICE_GONE);
+    const struct device *device = nullptr;
+    for (unsigned user = ANN; user <= CAT; user++) {
+        device = device_install(user, nullptr);
+        world_call("resetting", columba_secure_reset(device->secure, nullptr));
+    }
+    say(device);
+    assert_queued(device, 0);
+}
+
 /* A world needs a process of its own. */
 static bool scene_passes(const char *name, void (*scene)(void))
 {
@@ -119,5 +135,6 @@ int main(void)
     bool all_pass = SCENE_PASSES(a_lost_addition_is_given_back);
     all_pass &= SCENE_PASSES(a_restored_phone_adds_a_new_device);
     all_pass &= SCENE_PASSES(a_device_that_has_not_taken_its_welcome_adds_one);
+    all_pass &= SCENE_PASSES(a_group_without_a_linked_device_is_joined);
     return all_pass ? EXIT_SUCCESS : EXIT_FAILURE;
 }
