@@ -393,8 +393,10 @@ struct message_conversation {
     struct slice added_by; /* empty: no other user, or not recorded */
     uint32_t role;         /* enum member_role; 0: not asked for */
     struct slice avatar;
-    struct slice fields; /* base/details.h */
-    uint32_t encryption; /* proto/encryption.h */
+    struct slice fields;       /* base/details.h */
+    uint32_t encryption;       /* proto/encryption.h */
+    struct slice title_digest; /* title_digest.h; empty: it is not encrypted */
+    struct slice avatar_digest;
 };
 #define CONVERSATION_FIELDS(F)                                                                     \
     F(NAMED, conversation)                                                                         \
@@ -408,7 +410,10 @@ struct message_conversation {
     F(U32, may_send)                                                                               \
     F(U32, may_add)                                                                                \
     F(U32, retention_s)                                                                            \
-    F(BYTES, added_by) F(U32, role) F(BYTES, avatar) F(BYTES, fields) F(U32, encryption)
+    F(BYTES, added_by)                                                                             \
+    F(U32, role)                                                                                   \
+    F(BYTES, avatar)                                                                               \
+    F(BYTES, fields) F(U32, encryption) F(BYTES, title_digest) F(BYTES, avatar_digest)
 
 struct message_members_read {
     struct id conversation;

@@ -5,7 +5,7 @@
  *   1. The store may have the message. The nodes are then only asked whether it is still there.
  *   2. Otherwise the nodes give the message and its conversation.
  *   3. The keys are copied (secure/copy.h), and then the store is read again.
- *   4. The copy decrypts.
+ *   4. The copy decrypts the title, if that is new to it, and the message.
  *
  * A device forgets a message's key and text only after its store has the text. So with step 3 in
  * this order, one of the two has what is needed, whatever the device does meanwhile.
@@ -20,7 +20,7 @@
 
 /* Android gives a push about ten seconds, and iOS thirty. */
 #define TIMEOUT_DEFAULT_MS 10000U
-/* A stored message is shown unless the nodes deny it within this time. */
+/* A stored message is shown unless the nodes deny it within this time. A title gets as long. */
 #define CONFIRM_MAX_MS 2000U
 
 struct notification {
@@ -48,6 +48,21 @@ void bridge_notification_destroy(struct notification *notification)
 
 /* ---- the result ---- */
 
+/* NULL: it is encrypted, and not known yet. */
+static const char *title_find(struct notification *notification)
+{
+    const struct pushed *pushed = &notification->pushed;
+    if (title_digests_are_empty(&pushed->digests)) {
+        return pushed->title;
+    }
+    if (notification->copy == NULL) {
+        return notification->peek.title;
+    }
+    struct text_guard *keys = secure_offer_titles(notification->copy);
+    return keys->title_find(keys, &pushed->conversation, &pushed->digests, TITLE_TEXT,
+                            &notification->memory->arena);
+}
+
 /* As Conversation.title. With a direct conversation's title, the other user could pose as anybody.
  */
 static void conversation_render(struct bridge_call *call, const struct columba_message *message)
@@ -56,7 +71,8 @@ static void conversation_render(struct bridge_call *call, const struct columba_m
     const struct columba_id id = id_out(&pushed->conversation);
     const struct slice name = slice_of_text(pushed->name);
     const bool is_direct = pair_is_named(name);
-    struct slice title = pushed->title[0] != '\0' ? slice_of_text(pushed->title) : name;
+    const char *text = title_find(call->notification);
+    struct slice title = text != NULL && text[0] != '\0' ? slice_of_text(text) : name;
     if (is_direct) {
         const struct slice other = pair_other(name, slice_of_text(call->bridge->user));
         title = other.size > 0 ? other : slice_of_text(message->from);
@@ -146,11 +162,25 @@ static bool store_read(struct bridge_call *call, const struct columba_message *m
     return !notification->peek.is_unwanted;
 }
 
+static void title_known(struct bridge_call *call, const struct input *input)
+{
+    const struct notification *notification = call->notification;
+    const struct columba_message *found = notification->pushed.found;
+    (void)input;
+    if (notification->peek.stored != NULL) {
+        notification_render(call, notification->peek.stored);
+    } else if (notification->copy != NULL) {
+        text_decrypt(call);
+    } else {
+        notification_render(
+            call, &(struct columba_stored_message){.message = *found, .failure_text = ""});
+    }
+}
+
 static void message_fetched(struct bridge_call *call, const struct input *input)
 {
     struct notification *notification = call->notification;
     const struct pushed *pushed = &notification->pushed;
-    (void)input;
     notification->fetched = call->future;
     call->future = NULL;
     const struct columba_message *found = pushed->found;
@@ -161,14 +191,20 @@ static void message_fetched(struct bridge_call *call, const struct input *input)
     if (call->error.code != COLUMBA_ERROR_OK || !store_read(call, found)) {
         return;
     }
-    if (notification->peek.stored != NULL) {
-        notification_render(call, notification->peek.stored);
-    } else if (notification->copy != NULL) {
-        text_decrypt(call);
-    } else {
-        notification_render(
-            call, &(struct columba_stored_message){.message = *found, .failure_text = ""});
+    if (notification->copy == NULL || title_find(notification) != NULL) {
+        title_known(call, input);
+        return;
     }
+    struct text_guard *keys = secure_offer_titles(notification->copy);
+    const uint64_t now_ms = library_now(call->bridge->client);
+    const uint64_t half_ms =
+        notification->deadline_ms > now_ms ? (notification->deadline_ms - now_ms) / 2 : 0;
+    const struct columba_call options = {
+        .timeout_ms = half_ms < CONFIRM_MAX_MS ? (uint32_t)half_ms + 1 : CONFIRM_MAX_MS};
+    call->handles_failure = true; /* the notification then has the conversation's name */
+    bridge_await(call,
+                 keys->titles_sync(keys, pushed->name, &pushed->digests, TITLE_SYNC_READ, &options),
+                 title_known);
 }
 
 static void stored_confirmed(struct bridge_call *call, const struct input *input)

@@ -1,5 +1,6 @@
 #include "client/bridge/pushed.h"
 
+#include "client/calls/encrypted_titles.h"
 enum { PART_MESSAGE, PART_CONVERSATION, PART_COUNT };
 
 static void part_submit(struct columba_future *future, struct part *part)
@@ -51,6 +52,8 @@ static void conversation_take(struct columba_future *future,
         future_refuse(future, ERR_MALFORMED, "the nodes gave another conversation's name");
         return;
     }
+    pushed->digests = call_title_digests(found);
+    pushed->digests.of[TITLE_AVATAR][0] = '\0';
     pushed->title = call_copy(future, found->title);
     if (pushed->title != NULL) {
         pushed->name = call_copy(future, found->name);

@@ -12,6 +12,7 @@ struct pushed {
     /* The result, in the future's memory. */
     const char *name;
     const char *title;
+    struct title_digests digests; /* without the avatar's */
     const struct columba_message *found;
 };
 

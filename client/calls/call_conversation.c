@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "base/sort.h"
 #include "client/calls/details.h"
+#include "client/calls/encrypted_titles.h"
 #include "client/calls/members_only.h"
 #include "client/runtime/library.h"
 #include "proto/act.h"
@@ -141,6 +142,13 @@ static size_t successor_name(const struct create_state *state, uint8_t out_name[
     return next < PAIR_GENERATIONS_MAX ? pair_generation_name(first, second, next, out_name) : 0;
 }
 
+/* The conversation exists in any case, and a store tries again to pass its title on. */
+static void create_synced(struct columba_future *future, const struct columba_error_info *error)
+{
+    (void)error;
+    future_done(future);
+}
+
 static void create_done(struct part *part, const struct message *answer)
 {
     (void)answer;
@@ -171,8 +179,14 @@ static void create_done(struct part *part, const struct message *answer)
     }
     if (state->member_next < state->member_count) {
         create_next(future);
+        return;
+    }
+    call_encryption_note(future, state->by, &state->id, state->encryption);
+    struct text_guard *keys = future->digests != NULL ? call_keys(future, &state->by) : NULL;
+    if (keys != NULL) {
+        call_titles_sync(future, keys, future->conversation_name, TITLE_SYNC_CURRENT,
+                         create_synced);
     } else {
-        call_encryption_note(future, state->by, &state->id, state->encryption);
         future_done(future);
     }
 }
@@ -193,6 +207,18 @@ static void hash_add(crypto_generichash_state *hash, struct slice text)
     crypto_generichash_update(hash, (const uint8_t *)"", 1);
 }
 
+/* The name must not let the nodes test guesses of an encrypted title. */
+static void hash_add_title(crypto_generichash_state *hash, struct text_guard *keys,
+                           struct slice text)
+{
+    char digest[TITLE_DIGEST_BYTES + 1];
+    if (keys != NULL && text.size > 0) {
+        (void)keys->title_keep(keys, NULL, text, digest); /* only saving can fail */
+        text = slice_of_text(digest);
+    }
+    hash_add(hash, text);
+}
+
 /* A caller's retry has the same time and arguments, and must get the same name. */
 static struct slice name_generate(const struct columba_future *future,
                                   const struct create_state *state,
@@ -207,8 +233,8 @@ static struct slice name_generate(const struct columba_future *future,
         bytes_put_u64_be(bytes, future->made_at_ms);
         crypto_generichash_update(&hash, bytes, sizeof(future->made_at_ms));
         hash_add(&hash, state->by);
-        hash_add(&hash, state->title);
-        hash_add(&hash, state->avatar);
+        hash_add_title(&hash, call_keys(future, &state->by), state->title);
+        hash_add_title(&hash, call_keys(future, &state->by), state->avatar);
         for (size_t i = 0; i < state->member_count; i++) {
             hash_add(&hash, state->members[i].name);
         }
@@ -261,6 +287,12 @@ static void create_submit(struct columba_future *future,
             call_encryption_default(future, state->by, &state->id, state->member_count);
         state->is_encrypted_by_default = state->encryption != ENCRYPTION_UNSET;
     }
+    struct text_guard *keys = call_keys(future, &state->by);
+    if (keys != NULL && state->encryption == ENCRYPTION_END_TO_END &&
+        state->title.size + state->avatar.size > 0 && !pair_is_named(state->name) &&
+        !call_titles_encrypt(future, keys, &state->id, &state->title, &state->avatar)) {
+        return;
+    }
     state->kind = (uint32_t)create->kind;
     state->created_at_ms = create->created_at_ms;
     future->state = state;
@@ -301,26 +333,77 @@ const char *columba_future_conversation_name(const struct columba_future *future
 
 /* --- get ------------------------------------------------------------------------------------- */
 
-static void get_done(struct part *part, const struct message *answer)
+/* False: the future has failed. */
+static bool row_take(struct part *part, const struct message *answer)
 {
     struct columba_future *future = part->future;
     if (!call_part_ok(part) ||
         !call_conversation_fill(future, &answer->conversation, &future->result.conversation)) {
-        return;
+        return false;
     }
     const uint8_t encryption = (uint8_t)answer->conversation.encryption;
     future->encryptions = call_copy(future, slice_of(&encryption, 1));
-    if (future->encryptions == NULL) {
-        return;
+    future->digests =
+        future->encryptions == NULL ? NULL : call_allocate(future, 1, sizeof(*future->digests));
+    if (future->digests == NULL) {
+        return false;
     }
+    *future->digests = call_title_digests(&answer->conversation);
     future->result_kind = RESULT_CONVERSATION;
+    return true;
+}
+
+static void row_done(struct part *part, const struct message *answer)
+{
+    if (row_take(part, answer)) {
+        future_done(part->future);
+    }
+}
+
+/* False: the keys on the client lack the title or the avatar. */
+static bool titles_fill(struct columba_future *future, struct text_guard *keys)
+{
+    struct columba_conversation *found = &future->result.conversation;
+    const struct id id = id_in(&found->id);
+    const char **const texts[TITLE_PARTS] = {&found->title, &found->avatar};
+    bool is_whole = true;
+    for (enum title_part i = 0; keys != NULL && i < TITLE_PARTS; i++) {
+        if (future->digests->of[i][0] != '\0') {
+            const char *text = keys->title_find(keys, &id, future->digests, i, &future->arena);
+            *texts[i] = text != NULL ? text : "";
+            is_whole = is_whole && text != NULL;
+        }
+    }
+    return is_whole;
+}
+
+/* A title that cannot be decrypted is empty, as it is for a client without keys. */
+static void get_synced(struct columba_future *future, const struct columba_error_info *error)
+{
+    (void)error;
+    (void)titles_fill(future, call_keys(future, NULL));
     future_done(future);
 }
 
-struct columba_future *columba_conversation_get(struct columba_client *client, const char *name,
-                                                const struct columba_call *call)
+static void get_done(struct part *part, const struct message *answer)
 {
-    struct columba_future *future = call_begin(client, call, get_done);
+    struct columba_future *future = part->future;
+    if (!row_take(part, answer)) {
+        return;
+    }
+    struct text_guard *keys = call_keys(future, NULL);
+    if (titles_fill(future, keys)) {
+        future_done(future);
+    } else {
+        call_titles_sync(future, keys, future->result.conversation.name, TITLE_SYNC_READ,
+                         get_synced);
+    }
+}
+
+static struct columba_future *get_call(struct columba_client *client, const char *name,
+                                       const struct columba_call *call, part_done done)
+{
+    struct columba_future *future = call_begin(client, call, done);
     struct id id;
     if (!call_is_begun(future)) {
         return future;
@@ -334,6 +417,18 @@ struct columba_future *columba_conversation_get(struct columba_client *client, c
         call_submit(future, &future->first);
     }
     return call_end(future);
+}
+
+struct columba_future *columba_conversation_get(struct columba_client *client, const char *name,
+                                                const struct columba_call *call)
+{
+    return get_call(client, name, call, get_done);
+}
+
+struct columba_future *call_conversation_row(struct columba_client *client, const char *name,
+                                             const struct columba_call *call)
+{
+    return get_call(client, name, call, row_done);
 }
 
 /* --- members --------------------------------------------------------------------------------- */

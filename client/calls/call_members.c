@@ -4,6 +4,7 @@
  */
 #include "base/name.h"
 #include "client/calls/details.h"
+#include "client/calls/encrypted_titles.h"
 #include "client/runtime/library.h"
 #include "proto/act.h"
 #include "proto/pair.h"
@@ -176,6 +177,31 @@ static void set_done(struct part *part, const struct message *answer)
     call_done_plain(part, answer);
 }
 
+static void set_synced(struct columba_future *future, const struct columba_error_info *error)
+{
+    if (error->code == COLUMBA_ERROR_OK) {
+        call_submit(future, &future->first);
+    } else {
+        future->error = *error;
+        future_done(future);
+    }
+}
+
+/* The keys that encrypt the change's title and avatar, wherever they would encrypt a message.
+ * NULL: none. Devices show no title in a direct conversation. */
+static struct text_guard *set_keys(const struct columba_future *future, const char *name,
+                                   const struct message_conversation_set *request)
+{
+    struct text_guard *keys = call_keys(future, &request->by);
+    if (keys == NULL || request->title.size + request->avatar.size == 0 ||
+        request->encryption == ENCRYPTION_PLAIN || pair_is_named(slice_of_text(name))) {
+        return NULL;
+    }
+    const bool encrypts = request->encryption == ENCRYPTION_END_TO_END || keys->policy == NULL ||
+                          keys->policy->encrypts(keys->policy, &request->conversation);
+    return encrypts ? keys : NULL;
+}
+
 static void set_submit(struct columba_future *future,
                        const struct columba_conversation_change *change)
 {
@@ -198,11 +224,24 @@ static void set_submit(struct columba_future *future,
         return;
     }
     request.conversation = conversation;
+    struct text_guard *keys = set_keys(future, change->conversation, &request);
+    if (keys != NULL &&
+        !call_titles_encrypt(future, keys, &conversation, &request.title, &request.avatar)) {
+        return;
+    }
     future->first.request = (struct client_request){.node = CLIENT_NODE_ANY};
     future->first.request.message =
         (struct message){.type = MESSAGE_CONVERSATION_SET, .conversation_set = request};
     call_route(&future->first, PARTITION_CONVERSATION, &request.conversation);
-    call_submit(future, &future->first);
+    if (keys != NULL) {
+        /* The group gets the title first, so that whoever sees its digest can read it. */
+        call_titles_sync(future, keys, change->conversation,
+                         request.encryption == ENCRYPTION_END_TO_END ? TITLE_SYNC_ENCRYPTING
+                                                                     : TITLE_SYNC_NEW,
+                         set_synced);
+    } else {
+        call_submit(future, &future->first);
+    }
 }
 
 struct columba_future *columba_conversation_set(struct columba_client *client,

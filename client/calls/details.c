@@ -117,7 +117,7 @@ bool call_conversation_fill(struct columba_future *future, const struct message_
                                          .retention_s = found->retention_s};
     out->name = call_copy(future, found->name);
     out->title = call_copy(future, found->title);
-    out->avatar = call_copy(future, found->avatar);
+    out->avatar = found->avatar_digest.size > 0 ? "" : call_copy(future, found->avatar);
     out->fields = call_fields_get(future, found->fields);
     return !future->is_done;
 }

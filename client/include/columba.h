@@ -696,7 +696,9 @@ struct columba_conversation_change {
 
 /* Sets what holds for all members: admins and owners may, in a direct conversation both. Whoever
  * sends after it was acknowledged meets it, as columba_members_add. `history` is for those who are
- * added from then on. UNKNOWN_CONVERSATION, NOT_A_MEMBER, NOT_ALLOWED, INVALID, TOO_LARGE. */
+ * added from then on. A client with the device keys of `by` encrypts a group's title and avatar,
+ * unless `encryption` is PLAIN or its store writes plain messages there. UNKNOWN_CONVERSATION,
+ * NOT_A_MEMBER, NOT_ALLOWED, INVALID, TOO_LARGE, and then the errors of columba_secure_send. */
 COLUMBA_API struct columba_future *columba_conversation_set(
     struct columba_client *client, const struct columba_conversation_change *change,
     const struct columba_call *call);

@@ -37,7 +37,7 @@
  * Only the calls of this header encrypt. While the keys are open, columba_send, _edit, _react and a
  * draft of columba_inbox_set are refused on their client (NOT_ALLOWED) for their user, wherever the
  * device has written or read an encrypted message; before that they go in the clear, and one that
- * is under way then is not repeated (NOT_ALLOWED, outcome unknown). Names, titles and columns
+ * is under way then is not repeated (NOT_ALLOWED, outcome unknown). Names, fields and columns
  * (columba_set_column) always do.
  *
  * The file holds the device's keys, readable for its owner only (mode 0600), and encrypted with

@@ -43,6 +43,7 @@
 #include "proto/delegation.h"
 #include "proto/encryption.h"
 #include "trust/enrolment.h"
+#include "proto/title_digest.h"
 
 /* Arguments and results of one call: the largest page, opened, twice over. */
 #define FUTURE_ARENA_MAX_BYTES (8u * MIB)
@@ -167,6 +168,11 @@ struct columba_future {
         struct slice user; /* empty: the call has none */
         struct id conversation;
     } plain;
+
+    /* calls/encrypted_titles.h */
+    struct title_digests *digests;
+    struct columba_future *titles_sync;
+    void (*titles_synced)(struct columba_future *future, const struct columba_error_info *error);
 
     char *secret;                  /* in the arena, and wiped with the future */
     char *public_key;              /* in the arena */
@@ -397,6 +403,8 @@ struct text_policy {
      * shared with this device. NULL: there is nothing to do. A read-only store has neither. */
     struct columba_future *(*archive_offer)(struct text_policy *policy, const char *device);
     struct columba_future *(*archive_offer_accept)(struct text_policy *policy);
+    /* An encrypted title may have to be written for more devices. A read-only store has none. */
+    void (*titles_wake)(struct text_policy *policy);
 };
 /* A device's keys on a client: they know where its user's texts have to be encrypted. */
 struct text_guard {
@@ -409,6 +417,18 @@ struct text_guard {
     struct columba_future *(*clear)(struct text_guard *guard, const char *conversation,
                                     const struct columba_id *up_to,
                                     const struct columba_call *call);
+    /* Makes the digest of a title or an avatar, and with a `conversation` saves the text. */
+    enum columba_error (*title_keep)(struct text_guard *guard, const struct id *conversation,
+                                     struct slice text, char *out_digest);
+    /* In the arena. NULL: it is unknown. */
+    const char *(*title_find)(struct text_guard *guard, const struct id *conversation,
+                              const struct title_digests *digests, enum title_part part,
+                              struct arena *arena);
+    /* Learns these titles, and lets the whole group read them. future->stamp: 1 if one is still
+     * unknown. */
+    struct columba_future *(*titles_sync)(struct text_guard *guard, const char *conversation,
+                                          const struct title_digests *digests, enum title_sync mode,
+                                          const struct columba_call *call);
 };
 /* Before a text that is not sealed for devices leaves. False, and the future is refused, where a
  * guard encrypts. */

@@ -6,6 +6,7 @@
 #include "client/include/columba.h"
 #include "client/include/columba_cas.h"
 #include "client/include/columba_row.h"
+#include "proto/title_digest.h"
 
 enum ask_type {
     ASK_NOTHING = 0,
@@ -65,7 +66,9 @@ struct answer {
     const struct columba_row_page *rows;
     const struct columba_member_page *members;
     const struct columba_conversation *conversation;
-    bool lacks_setting; /* `conversation` accepts both plain text and ciphertext */
+    bool lacks_setting;                  /* `conversation` accepts both plain text and ciphertext */
+    bool is_plain;                       /* … or only plain text */
+    const struct title_digests *digests; /* of `conversation` */
     const struct columba_inbox_page *inbox;
 };
 

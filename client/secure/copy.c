@@ -40,6 +40,8 @@ static const struct {
     {"renewed", "SELECT * FROM renewed" OF_CONVERSATION},
     {"setbacks", "SELECT * FROM setbacks" OF_CONVERSATION},
     {"unvouched", "SELECT * FROM unvouched" OF_CONVERSATION},
+    {"titles", "SELECT * FROM titles" OF_CONVERSATION},
+    {"title_keys", "SELECT * FROM title_keys" OF_CONVERSATION},
     {"users", "SELECT * FROM users" OF_USERS},
     {"replaced", "SELECT * FROM replaced" OF_USERS},
     {"arrivals", NULL},

@@ -30,12 +30,16 @@ void key_source_owner(const struct key_source *source, char out_user[COLUMBA_NAM
 /* Accepts NULL. */
 void key_source_close(struct key_source *source);
 
-/* Good only for secure_open_text of this message. NULL: see out_error. */
+/* Good only for secure_open_text of this message, and for its conversation's title. NULL: see
+ * out_error. */
 struct columba_secure *secure_copy_open(struct key_source *source, const struct id *conversation,
                                         const struct columba_message *message,
                                         struct columba_error_info *out_error);
 /* Destroy its futures first. Accepts NULL. */
 void secure_copy_close(struct columba_secure *copy);
+
+/* The guard with its functions for titles, which is all that a copy's has. */
+struct text_guard *secure_offer_titles(struct columba_secure *secure);
 
 /* As secure_open_content, for a message as the nodes show it now: if it was edited, the content is
  * that of its newest edit. */

@@ -23,6 +23,7 @@
  *   table "mls deletions", partition USER, CONVERSATION    what the user has deleted: deletion.c
  *   table "mls hidings", the same partitions    … and has deleted for themselves
  *   table "mls moderators", partition CONVERSATION    who has deleted whose message: moderators.h
+ *   table "mls titles", partition CONVERSATION    encrypted titles and avatars: groups/title.h
  *   table "mls resends", partition USER      requests to send a message again: resend/mailbox.h
  *   a register "mls claims DEVICE"           its revision counts the packages that were claimed:
  *       whoever moves it from N to N + 1 has package N, and nobody else has
@@ -42,6 +43,7 @@
  *   roster.c     a user's devices, as these have signed
  *   task.c       tasks, questions and answers
  *   change.c     what commits, credentials and texts are known by
+ *   title_file.c in the device's file: titles, and the keys that open them
  *   trail.c      in the device's file: the last commits, and whom commits have removed
  *   unvouched.c  in the same file: devices that came in by themselves
  *   known.c      in the same file: what is known of users
@@ -63,6 +65,7 @@
  *   setback.c    whether the nodes have lost commits, and giving them back
  *   enter.c      founding one, joining one, and coming back into one
  *   members.c    who can read
+ *   title.c      learning titles, and passing them on
  *   audience.c   whether all of them could read the message that is to be changed
  *   message.c    sending and reading
  *   wrap.c       changes that only the readers of their message can open
@@ -182,8 +185,10 @@ struct task {
     bool is_proven;    /* deletion_read, hiding_read: a device that may has signed it */
     /* Whether a device that is not in the group may join it by an external commit. */
     enum { JOIN_FORBIDDEN, JOIN_ALLOWED, JOIN_IN_PROGRESS } join;
-    bool needs_no_group; /* it changes the members of a plain conversation */
-    bool must_commit;    /* commit_make begins an epoch, also where nobody comes or goes */
+    bool needs_no_group;          /* it changes the members of a plain conversation */
+    bool must_commit;             /* commit_make begins an epoch, also where nobody comes or goes */
+    struct title_digests digests; /* titles_sync */
+    enum title_sync title_sync;
     void (*done)(struct task *task, const struct columba_error_info *error);
 };
 
@@ -311,6 +316,7 @@ struct device {
     struct slice invitee; /* the credential whose welcomes these are */
     welcome_step welcomed;
 
+    struct title_rows *titles;   /* title.c */
     struct snapshot *snapshot;   /* escrow.c */
     struct mls_identity *reader; /* replay.c: whose group the draft is */
 

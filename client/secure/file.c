@@ -126,6 +126,12 @@ static const char *const migrations[] = {
            " keys BLOB NOT NULL, PRIMARY KEY (user, until)) WITHOUT ROWID;"
            /* unvouched.c. Earlier marks may be of keys that came back after their removal. */
            "ALTER TABLE unvouched ADD COLUMN has_returned INTEGER NOT NULL DEFAULT 1;"
+           /* groups/title.h */
+           "CREATE TABLE titles (conversation BLOB NOT NULL, digest TEXT NOT NULL,"
+           " value BLOB NOT NULL, is_due INTEGER NOT NULL, UNIQUE (conversation, digest));"
+           "CREATE INDEX titles_due ON titles (conversation) WHERE is_due;"
+           "CREATE TABLE title_keys (conversation BLOB NOT NULL, key BLOB NOT NULL,"
+           " is_fresh INTEGER NOT NULL, UNIQUE (conversation, key) ON CONFLICT IGNORE);"
            "UPDATE groups SET members_version = 0 WHERE members_version < 0x7fffffffffffffff",
 };
 

@@ -2,6 +2,7 @@
 #include <stdio.h>
 
 #include "client/calls/call_clear.h"
+#include "client/calls/encrypted_titles.h"
 #include "client/calls/mail_signal.h"
 #include "client/calls/members_only.h"
 #include "client/include/columba_moderation.h"
@@ -41,7 +42,7 @@ static struct columba_future *ask_call(struct columba_client *client, const stru
     case ASK_CLEAR:
         return columba_row_delete_range(client, &ask->of.range, call);
     case ASK_CONVERSATION:
-        return columba_conversation_get(client, ask->of.name, call);
+        return call_conversation_row(client, ask->of.name, call);
     case ASK_MEMBERS:
         return call_members_only(client, &ask->of.members, call);
     case ASK_ADD:
@@ -138,6 +139,9 @@ static void secure_answered(struct columba_future *future, void *user)
                                        .conversation = columba_future_conversation(future),
                                        .lacks_setting = columba_future_encryption(future, 0) ==
                                                         COLUMBA_ENCRYPTION_UNSET,
+                                       .is_plain = columba_future_encryption(future, 0) ==
+                                                   COLUMBA_ENCRYPTION_PLAIN,
+                                       .digests = future->digests,
                                        .inbox = columba_future_inbox(future)});
         secure_go(secure);
     }

@@ -7,10 +7,12 @@
 #include "client/runtime/device_name.h"
 #include "client/runtime/login.h"
 #include "base/name.h"
+#include "base/details.h"
 #include "client/include/columba_secure.h"
 #include "client/secure/messages/event.h"
 #include "client/secure/copy.h"
 #include "client/secure/file.h"
+#include "client/secure/groups/title.h"
 #include "client/secure/handover.h"
 #include "client/secure/job.h"
 #include "client/secure/device_lists/known.h"
@@ -153,6 +155,15 @@ static bool job_move(struct job *job)
     return true;
 }
 
+/* The members were added in any case, and a store tries again to pass the title on. */
+static void add_synced(struct task *task, const struct columba_error_info *error)
+{
+    struct columba_error_info none;
+    (void)error;
+    error_fill(&none, COLUMBA_OK, "%s", "");
+    job_end(container_of(task, struct job, task), &none);
+}
+
 static void job_done(struct task *task, const struct columba_error_info *error)
 {
     struct job *job = container_of(task, struct job, task);
@@ -167,6 +178,15 @@ static void job_done(struct task *task, const struct columba_error_info *error)
     }
     if (error->code == COLUMBA_ERROR_OK) {
         left_out_log(job);
+    }
+    if (error->code == COLUMBA_ERROR_OK && task->begin == members_add &&
+        titles_exist(job->secure->device, &task->conversation_id)) {
+        task->begin = titles_sync;
+        task->done = add_synced;
+        task->shut_out = NULL;
+        task->title_sync = TITLE_SYNC_CURRENT;
+        device_do(job->secure->device, task);
+        return;
     }
     if (!admission_ask(job, error)) {
         job_end(job, error);
@@ -563,6 +583,70 @@ static struct columba_future *guard_clear(struct text_guard *guard, const char *
                                 up_to, call);
 }
 
+static enum columba_error guard_title_keep(struct text_guard *guard, const struct id *conversation,
+                                           struct slice text, char *out_digest)
+{
+    return title_create(container_of(guard, struct columba_secure, guard)->device, conversation,
+                        text, out_digest);
+}
+
+/* The nodes could not validate the text, so one that breaks their rules counts as empty. */
+static const char *guard_title_find(struct text_guard *guard, const struct id *conversation,
+                                    const struct title_digests *digests, enum title_part part,
+                                    struct arena *arena)
+{
+    const struct slice value = title_load(container_of(guard, struct columba_secure, guard)->device,
+                                          conversation, digests->of[part], arena);
+    if (value.size == 0) {
+        return NULL;
+    }
+    const char *text = (const char *)value.data + TITLE_SALT_BYTES;
+    return (part == TITLE_TEXT ? title_problem : avatar_problem)(slice_of_text(text)) == NULL ? text
+                                                                                              : "";
+}
+
+static void titles_synced(struct task *task, const struct columba_error_info *error)
+{
+    struct job *job = container_of(task, struct job, task);
+    if (job->future != NULL) {
+        job->future->stamp = task->has_more;
+    }
+    job_end(job, error);
+}
+
+static struct columba_future *guard_titles_sync(struct text_guard *guard, const char *conversation,
+                                                const struct title_digests *digests,
+                                                enum title_sync mode,
+                                                const struct columba_call *call)
+{
+    struct columba_secure *secure = container_of(guard, struct columba_secure, guard);
+    struct columba_future *future = call_begin_own(secure->client, call);
+    if (!call_is_begun(future)) {
+        return call_end(future);
+    }
+    struct job *job = job_new(secure, titles_sync, titles_synced);
+    const char *name = job == NULL ? NULL : job_copy(job, slice_of_text(conversation));
+    if (name == NULL) {
+        job_refuse(job, future);
+        return call_end(future);
+    }
+    job->task.conversation = name;
+    job->task.conversation_id = id_of_name(ID_CONVERSATION, slice_of_text(name));
+    job->task.digests = *digests;
+    job->task.title_sync = mode;
+    job_wait(future, job);
+    job_begin(job);
+    return call_end(future);
+}
+
+struct text_guard *secure_offer_titles(struct columba_secure *secure)
+{
+    secure->guard.title_keep = guard_title_keep;
+    secure->guard.title_find = guard_title_find;
+    secure->guard.titles_sync = guard_titles_sync;
+    return &secure->guard;
+}
+
 /* NULL, and why. */
 static struct device *device_of_cluster(const struct columba_client *client,
                                         const struct columba_secure_new *open,
@@ -725,6 +809,7 @@ static struct columba_secure *secure_open(struct columba_client *client,
     secure->guard.members_max = GROUP_DEVICES_MAX;
     secure->guard.encrypts = guard_encrypts;
     secure->guard.clear = guard_clear;
+    secure_offer_titles(secure);
     client->dependents++;
     login_set_owner(client->login, open.user, secure->device->name, LOGIN_KEY_FILE,
                     mls_identity_seed(secure->device->identity));

@@ -158,6 +158,7 @@ static void message_keep(struct columba_store *store, const struct columba_futur
     if (event->type == COLUMBA_SESSION_MESSAGE || event->type == COLUMBA_SESSION_EDITED) {
         typing_heard(store, &conversation, event->message.from, false);
         wanted_add_event(store, event);
+        title_note_message(store, &conversation);
     }
     if (event->type == COLUMBA_SESSION_MESSAGE && store->follower.doubt_due_ms != 0) {
         spans_forget_untold(&store->database, &conversation); /* it may be a mention there */

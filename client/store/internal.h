@@ -166,6 +166,14 @@ struct titles {
     struct columba_future *reading;
     struct id conversation;
     bool is_old; /* it has changed since it was asked for */
+    /* Of that conversation, if its title or avatar is encrypted: */
+    struct title_digests digests;
+    uint64_t version;
+    char name[COLUMBA_NAME_MAX_BYTES + 1];
+    bool is_syncing; /* `reading` is the keys' */
+    /* For all conversations that await a title: */
+    struct alarm pause;
+    uint32_t pauses;
 };
 
 struct inbox {
@@ -366,6 +374,8 @@ void titles_wake(struct columba_store *store);
 /* Inside a transaction: it may be another one now. */
 void title_forget(struct columba_store *store, const struct id *conversation);
 void titles_forget(struct columba_store *store);
+/* Inside a transaction: the sender may have passed on a title that this device awaits. */
+void title_note_message(struct columba_store *store, const struct id *conversation);
 
 /* ---- trim.c ---- */
 

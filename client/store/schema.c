@@ -197,6 +197,8 @@ static const char *const migrations[] = {
            "CREATE TABLE snapshot (row BLOB PRIMARY KEY, content BLOB NOT NULL);"
            "UPDATE archive SET secret = x'00' WHERE recovery AND secret ISNULL;"
            "ALTER TABLE archive ADD COLUMN needs_hidings INTEGER NOT NULL DEFAULT 0;"
+           /* lists/titles.c */
+           "ALTER TABLE conversation ADD COLUMN awaits_title INTEGER NOT NULL DEFAULT 0;"
            /* chat/reconcile.h */
            "ALTER TABLE conversation ADD COLUMN unchecked BLOB;"
            "CREATE INDEX conversation_unchecked ON conversation (number) WHERE unchecked NOTNULL;"

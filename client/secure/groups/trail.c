@@ -6,6 +6,7 @@
 
 #include "client/mls/crypto/codec.h"
 #include "client/secure/device.h"
+#include "client/secure/groups/title.h"
 #include "client/secure/groups/trail.h"
 #include "client/secure/groups/unvouched.h"
 
@@ -82,10 +83,12 @@ static bool proposals_note(struct device *device, enum mls_staged_kind kind)
     struct mls_proposal_view view;
     size_t index = 0;
     bool adds = false;
+    bool joins = false;
     bool removes = false;
     database_begin(&device->database, DATABASE_WRITE);
     while (mls_group_next_staged_proposal(device->group->mls, kind, &index, &view)) {
         adds = adds || view.kind == MLS_PROPOSE_ADD;
+        joins = joins || view.sender == MLS_FROM_NEW_MEMBER;
         if (view.kind == MLS_PROPOSE_REMOVE && view.sender != MLS_FROM_NEW_MEMBER &&
             view.leaf != mls_group_own_leaf(device->group->mls)) {
             removes = true;
@@ -97,6 +100,7 @@ static bool proposals_note(struct device *device, enum mls_staged_kind kind)
         }
     }
     arrivals_note(device, kind);
+    titles_note_commit(device, adds || joins);
     /* After a removal, a member who has reset their devices may have none in the group. */
     if (kind == MLS_STAGED_RECEIVED && (unvouched_mark_staged(device) || adds || removes)) {
         growth_note(device);

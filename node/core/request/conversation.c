@@ -16,6 +16,7 @@
 #include "node/core/state.h"
 #include "proto/change.h"
 #include "proto/pair.h"
+#include "proto/title_digest.h"
 
 struct asked {
     struct id conversation;
@@ -50,6 +51,8 @@ static void conversation_reply(struct core *core, struct op *op)
             .added_by = asked->added_by,
             .role = asked->role,
             .retention_s = members_retention(core, &load->conversation, load->retention_s)};
+        message->conversation.title_digest = title_digest_take(&message->conversation.title);
+        message->conversation.avatar_digest = title_digest_take(&message->conversation.avatar);
     }
     op_reply(core, op, message);
     op_end(core, op);

@@ -4,6 +4,7 @@
 #include "base/details.h"
 #include "proto/change.h"
 #include "proto/webhook/payload.h"
+#include "proto/title_digest.h"
 
 static const char *const types[] = {
     [CHECK_SEND] = "check.send",
@@ -52,6 +53,15 @@ static json_t *fields_data(struct slice fields)
     return data;
 }
 
+/* An encrypted title or avatar is shown as empty, or as the declaration of its file. */
+static json_t *detail_data(struct slice value, bool is_profile)
+{
+    if (!is_profile) {
+        (void)title_digest_take(&value);
+    }
+    return payload_text(value);
+}
+
 static json_t *details_data(const struct check_subject *subject)
 {
     const bool is_profile = subject->kind == CHECK_PROFILE;
@@ -62,10 +72,10 @@ static json_t *details_data(const struct check_subject *subject)
     }
     if (subject->title.is_set) {
         data = payload_set(data, is_profile ? "display_name" : "title",
-                           payload_text(subject->title.value));
+                           detail_data(subject->title.value, is_profile));
     }
     if (subject->avatar.is_set) {
-        data = payload_set(data, "avatar", payload_text(subject->avatar.value));
+        data = payload_set(data, "avatar", detail_data(subject->avatar.value, is_profile));
     }
     if (subject->fields.is_set) {
         data = payload_set(data, "fields", fields_data(subject->fields.value));

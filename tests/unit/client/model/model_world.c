@@ -228,9 +228,11 @@ static struct connected *connected_find(const struct columba_client *client)
 struct columba_client *world_connect(const char *user)
 {
     char text[IDENTITY_FILE_MAX_BYTES];
+    const char *name = user != nullptr ? user : "backend";
     const struct identity cluster = trust_cluster(1); /* as in shell_sealed.c */
-    const struct identity identity = trust_somebody(&cluster, CERTIFICATE_USER, user, 0);
-    identity_format(&identity, user, text);
+    const struct identity identity =
+        trust_somebody(&cluster, user != nullptr ? CERTIFICATE_USER : CERTIFICATE_SERVICE, name, 0);
+    identity_format(&identity, name, text);
     struct columba_options *options = columba_options_create();
     assert_int_equal(columba_options_set_identity(options, text), COLUMBA_ERROR_OK);
     assert_int_equal(

@@ -25,7 +25,7 @@ void world_close(void);
 /* Ends the seed's process. */
 [[noreturn, gnu::format(printf, 1, 2)]] void story_fail(const char *format, ...);
 
-/* A client with the user's own identity. */
+/* A client with the user's own identity; for nullptr, with a service's. */
 struct columba_client *world_connect(const char *user);
 void world_disconnect(struct columba_client *client);
 

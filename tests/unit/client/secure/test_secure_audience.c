@@ -195,6 +195,7 @@ static void a_message_in_a_key_file_of_format_15_is_protected(void **state)
     file_change(ann, "DROP TRIGGER arrivals_gone; DROP TABLE arrivals;"
                      " ALTER TABLE texts DROP COLUMN owner; ALTER TABLE texts DROP COLUMN epoch;"
                      " ALTER TABLE unvouched DROP COLUMN has_returned;"
+                     " DROP TABLE titles; DROP TABLE title_keys;"
                      " DROP TABLE readers; DROP TABLE former_keys; ALTER TABLE texts DROP number;"
                      " ALTER TABLE texts DROP COLUMN secret; PRAGMA user_version = 15");
     restart(&ann, "ann");
