@@ -405,6 +405,8 @@ struct text_policy {
     struct columba_future *(*archive_offer_accept)(struct text_policy *policy);
     /* An encrypted title may have to be written for more devices. A read-only store has none. */
     void (*titles_wake)(struct text_policy *policy);
+    /* Makes an idle session confirm at once that nothing is unread. A read-only store has none. */
+    void (*catch_up)(struct text_policy *policy);
 };
 /* A device's keys on a client: they know where its user's texts have to be encrypted. */
 struct text_guard {

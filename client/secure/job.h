@@ -72,7 +72,7 @@ struct job {
     uint64_t moved_to_ms; /* from the last TOO_LATE */
     struct arena arena;
 
-    /* admission.c: */
+    /* admission.c and person.c: */
     struct alarm later;                /* when the task begins, or begins again */
     struct columba_future *asking;     /* whether the user is a member; person.c: the archive */
     struct columba_error_info refusal; /* that the task has ended with */

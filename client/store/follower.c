@@ -425,6 +425,14 @@ void follower_catch_up(struct columba_store *store)
     page_ask(store);
 }
 
+void follower_confirm(struct text_policy *policy)
+{
+    struct columba_store *store = container_of(policy, struct columba_store, text_policy);
+    if (store->follower.is_complete) {
+        follower_catch_up(store);
+    }
+}
+
 /* ---- a node, and where the file is ---- */
 
 #define PLACE_BYTES (NAME_MAX_BYTES + 1u + NODE_NAME_MAX_BYTES)

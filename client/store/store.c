@@ -15,6 +15,7 @@
 #include "client/store/chat/reconcile.h"
 #include "client/store/resend/resender.h"
 #include "client/database/beside.h"
+#include "client/store/follower.h"
 #include "client/store/internal.h"
 #include "client/store/peek.h"
 #include "client/store/queue/waiting.h"
@@ -176,6 +177,7 @@ static void work_begin(struct columba_store *store)
         secure_watch_standing(store->secure, &store->bell);
         store->text_policy.archive_offer = archive_offer;
         store->text_policy.archive_offer_accept = archive_offer_accept;
+        store->text_policy.catch_up = follower_confirm;
         archive_begin(store->archive);
         scrub_begin(&store->scrub, store->client, &store->database);
         trim_begin(store);

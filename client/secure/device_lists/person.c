@@ -4,6 +4,10 @@
 #include "client/secure/job.h"
 #include "client/secure/refusal.h"
 
+/* Each wait lets a group advance by MLS_PAST_EPOCHS_MAX. */
+#define BACKLOG_WAIT_MS 200u
+#define BACKLOG_WAITS_MAX 50u
+
 /* A name, of a user or a device, and digits, if there are any. NULL: the future is refused. */
 static struct job *person_job(struct columba_secure *secure, struct columba_future *future,
                               task_step step,
@@ -207,11 +211,36 @@ static void groups_updated(struct job *job)
     }
 }
 
-/* A group that has changed too often since it was read waits until it was. What the nodes do not do
- * now, they are asked for later: with the next key packages, by each of the user's devices. */
+static void update_resume(struct alarm *alarm)
+{
+    groups_update(container_of(alarm, struct job, later));
+}
+
+/* A group that has changed too often since it was read waits until it was, and an idle session
+ * would take many seconds to confirm that. The user may give this device up right after a link. */
+static bool backlog_wait(struct job *job)
+{
+    struct device *device = job->secure->device;
+    if (!device->is_behind || device->policy == NULL || device->policy->catch_up == NULL ||
+        device->updated == 0 || job->pauses == BACKLOG_WAITS_MAX) {
+        return false;
+    }
+    job->pauses++;
+    device->updated--;
+    device->policy->catch_up(device->policy);
+    alarm_init(&job->later, update_resume);
+    alarm_set(job->secure->client, &job->later, BACKLOG_WAIT_MS);
+    return true;
+}
+
+/* What the nodes do not do now, they are asked for later: with the next key packages, by each of
+ * the user's devices. */
 static void group_updated(struct task *task, const struct columba_error_info *error)
 {
     struct job *job = container_of(task, struct job, task);
+    if (error->code == COLUMBA_ERROR_STALE_MEMBERS && backlog_wait(job)) {
+        return;
+    }
     bool goes_on = error->code == COLUMBA_ERROR_OK ? task->has_more
                                                    : error->code == COLUMBA_ERROR_STALE_MEMBERS;
     if (goes_on) {

@@ -175,11 +175,14 @@ static void deletion_sign(struct device *device)
                deletion_ask);
 }
 
+/* Outside the group, the tag proves that the device could read the message. */
 static void moderator_located(struct device *device)
 {
-    if (group_is_ours(device)) {
+    uint8_t tag[MODERATOR_TAG_BYTES];
+    if (group_is_ours(device) ||
+        moderator_tag_make(device, mls_identity_signature_key(device->identity), tag)) {
         deletion_sign(device);
-    } else {
+    } else if (!device->is_over) {
         task_fail(device, ERR_NOT_ALLOWED, NOT_IN_TEXT); /* no device would accept its signature */
     }
 }

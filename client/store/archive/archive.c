@@ -150,6 +150,13 @@ static void snapshots_add(struct archive *archive)
     }
 }
 
+/* The archive exists and its key must be shown. The next sync tries again and reports an error. */
+static void snapshots_try(struct archive *archive)
+{
+    archive->run.round.survives_error = true;
+    snapshots_add(archive);
+}
+
 /* The old snapshots open what a gap has kept from the archive so far. */
 static void snapshots_renew(struct archive *archive)
 {
@@ -504,7 +511,7 @@ static void predecessor_drain(struct archive *archive)
     static const archive_step steps[] = {
         key_read, key_follow,       old_copy_check,  archive_recovery_fetch, revision_check,
         load,     hidings_apply,    archive_recover, predecessor_remember,   key_make,
-        head_put, predecessor_copy, key_keep_new,    snapshots_add,          run_done};
+        head_put, predecessor_copy, key_keep_new,    snapshots_try,          run_done};
     branch(archive, archive_file_state(run_file_begin(archive, DATABASE_READ)).has_key, steps);
 }
 
@@ -535,7 +542,7 @@ static void merge_branch(struct archive *archive)
 
 /* A key that is given takes the place of the first step. */
 static const archive_step creating[] = {predecessor_drain, key_make,      head_put,
-                                        key_keep_new,      snapshots_add, run_done};
+                                        key_keep_new,      snapshots_try, run_done};
 static const archive_step joining[] = {key_take,    head_check, shared_compare, key_keep,
                                        trust_check, LOADING,    load_done};
 /* The store's next run loads it. */
@@ -601,14 +608,15 @@ static void archive_look(struct alarm *alarm)
     }
 }
 
-/* The user's other devices have saved what this one has missed, or has no key for. */
+/* The user's other devices have saved what this one has missed, or has no key for. If the cluster
+ * was restored, the archive lacks what was saved after the backup. */
 void archive_note_gap(struct archive *archive)
 {
     struct columba_store *store = archive->store;
     if (store->secure == NULL) {
         return;
     }
-    archive_file_load_again(&store->database);
+    archive_file_doubt(&store->database);
     archive->run.is_load_outdated = true;
     database_do_once(&store->database, "UPDATE conversation SET gathered_ms = 0 WHERE gathered_ms");
     alarm_set(store->client, &archive->alarm, LOOK_FIRST_MS);

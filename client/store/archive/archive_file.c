@@ -233,6 +233,15 @@ void archive_file_load_again(struct database *database)
                      "UPDATE archive SET is_loading = 1, cursor = x'', loaded = 0, refused = 0");
 }
 
+void archive_file_doubt(struct database *database)
+{
+    archive_file_load_again(database);
+    database_do_once(database, "INSERT OR IGNORE INTO unsaved (conversation, id)"
+                               " SELECT m.conversation, m.id FROM archive, message AS m"
+                               " WHERE m.is_sealed AND m.state IN (0, 3);"
+                               " UPDATE archive SET needs_hidings = 1");
+}
+
 bool archive_file_is_hidden(struct database *database, const struct id *conversation,
                             const struct id *message)
 {

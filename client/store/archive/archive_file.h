@@ -83,6 +83,8 @@ bool archive_file_entry_key_next(struct database *database, uint64_t *number,
 void archive_file_load_begin(struct database *database);
 /* From the start in any case. */
 void archive_file_load_again(struct database *database);
+/* Likewise, and each message counts as unsaved until the load has found it. */
+void archive_file_doubt(struct database *database);
 /* The user has deleted it for themselves, and the archive has yet to learn that. */
 bool archive_file_is_hidden(struct database *database, const struct id *conversation,
                             const struct id *message);

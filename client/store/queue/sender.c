@@ -372,8 +372,8 @@ static void sending_answered(struct columba_future *future, void *user)
     sender->reuploaded = 0;
     waiting_note(sender, error.code);
     /* An idle session would take many seconds to confirm that nothing is unread. */
-    if (store->follower.is_complete && strcmp(error.text, READ_FIRST_TEXT) == 0) {
-        follower_catch_up(store);
+    if (strcmp(error.text, READ_FIRST_TEXT) == 0) {
+        follower_confirm(&store->text_policy);
     }
     if (forgotten_note(sender, &error)) {
         sender_go(sender);

@@ -400,9 +400,10 @@ static void quorum_reached(struct core *core, struct round *round)
 static void quorum_missed(struct core *core, struct round *round)
 {
     if (round->ballot.step == BALLOT_READ) {
-        const bool yields = round->promised > round->accepted &&
-                            core->now_ms < round->yields_until_ms &&
-                            round->yields_until_ms < round->give_up_ms;
+        /* The rival may be dead, so time for a ballot of its own must be left. */
+        const bool yields =
+            round->promised > round->accepted && core->now_ms < round->yields_until_ms &&
+            round->yields_until_ms + core->config.write_timeout_ms / 4 < round->give_up_ms;
         (yields ? round_pause : round_prepare)(core, round);
     } else if (round->is_late) {
         round_yield(core, round);
