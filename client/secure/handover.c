@@ -8,6 +8,7 @@
 #include <sodium.h>
 #include <stdio.h>
 
+#include "base/hlc.h"
 #include "client/secure/job.h"
 #include "client/secure/device_lists/known.h"
 
@@ -16,6 +17,8 @@
 #define BOX_BYTES (crypto_box_NONCEBYTES + crypto_box_MACBYTES)
 /* Time to walk to the other device; who steals one later finds nothing. */
 #define LIFETIME_S (24u * 3600u)
+/* A link writes its offer once it has added the device to every group. */
+#define LINK_CALL_MS (10u * 60u * 1000u)
 
 static void secret_derive(const struct device *device, uint8_t *out)
 {
@@ -294,6 +297,13 @@ static bool has_signed_out(const struct roster *own, struct slice key)
     return has;
 }
 
+/* The time is the nodes' word. Without their help, a thief would need the device by then. */
+static bool is_part_of_link(const struct columba_row *row, const struct roster_act *link)
+{
+    return row != NULL && row->column_count == 1 &&
+           hlc_unix_ms(row->columns[0].stamp) < link->at_ms + LINK_CALL_MS;
+}
+
 static void offer_await(struct device *device)
 {
     if (future_of(device) != NULL) {
@@ -311,9 +321,10 @@ static void offer_told(struct device *device, const struct answer *answer)
         return;
     }
     const struct roster_act *link = recent_link(device, &own.roster);
-    if (link != NULL &&
-        (box_open(device, &own.roster, box, parcel) ||
-         (has_signed_out(&own.roster, link->by) && box_open_from(device, link->by, box, parcel)))) {
+    const bool trusts_linker = link != NULL && (is_part_of_link(first_row(answer), link) ||
+                                                has_signed_out(&own.roster, link->by));
+    if ((link != NULL && box_open(device, &own.roster, box, parcel)) ||
+        (trusts_linker && box_open_from(device, link->by, box, parcel))) {
         secret_return(device, parcel);
     } else {
         offer_await(device);

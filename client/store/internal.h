@@ -221,6 +221,31 @@ struct memberships {
     struct kept_membership *taken;
 };
 
+/* What a list shows and the file lacks. */
+struct want {
+    bool is_there;
+    struct id conversation;
+    struct id before; /* the hole's newer end; zero: the newest messages */
+    uint32_t rows;    /* that the list lacks */
+    const char *name; /* the conversation's, and the list's own; NULL: it is known */
+    struct id thread; /* only the replies to this message; zero: all */
+    struct id from;   /* in place of `before`: the hole's older end, from which it is filled */
+    bool only_pinned;
+};
+
+/* Fetches it, a page at a time. */
+struct loader {
+    struct retry retry;
+    struct columba_future *reading;
+    struct want want;
+    struct id fetched_from; /* replies or pins from here on were fetched; span_end: none */
+    struct id pins[COLUMBA_PINS_MAX]; /* newest first */
+    uint32_t pin_count;
+    struct race race;
+    /* After each page; may be NULL. True: the loader does not repeat one that has failed. */
+    bool (*finished)(struct loader *loader, const struct columba_error_info *error);
+};
+
 struct columba_store {
     struct columba_client *client;
     struct columba_secure *secure; /* the application's; NULL: what is sent is not encrypted */
@@ -259,6 +284,12 @@ struct columba_store {
     struct undecided undecided;
     struct reconcile reconcile;
     struct resender resender;
+    struct backfill { /* resend/backfill.h */
+        struct retry retry;
+        struct loader loader;
+        struct id next; /* the conversation at which this pass goes on */
+        bool is_woken;  /* another pass follows */
+    } backfill;
     struct titles titles;
     struct inbox inbox;
     struct typing typing;
@@ -440,7 +471,8 @@ struct post {
 /* The columns that post_read takes, from the first on. */
 #define POST_COLUMNS                                                                               \
     " message.number, message.conversation, message.id, CASE WHEN message.state != 3 THEN"         \
-    " message.state ELSE coalesce((SELECT CASE WHEN message.id <= k.seen THEN 5"                   \
+    " message.state WHEN message.is_owed THEN 3"                                                   \
+    " ELSE coalesce((SELECT CASE WHEN message.id <= k.seen THEN 5"                                 \
     " WHEN message.id <= k.delivered THEN 4 ELSE 3 END FROM conversation AS k"                     \
     " WHERE k.id = message.conversation), 3) END, message.version, message.row, message.failure,"  \
     " message.failure_text, message.gone_ms, message.countable, message.is_sealed "
@@ -670,29 +702,6 @@ const char *typing_names(struct columba_store *store, struct columba_future *pag
                          const struct id *conversation);
 
 /* ---- loader.c ---- */
-
-/* What a list shows and the file lacks. */
-struct want {
-    bool is_there;
-    struct id conversation;
-    struct id before; /* the hole's newer end; zero: the newest messages */
-    uint32_t rows;    /* that the list lacks */
-    const char *name; /* the conversation's, and the list's own; NULL: it is known */
-    struct id thread; /* only the replies to this message; zero: all */
-    struct id from;   /* in place of `before`: the hole's older end, from which it is filled */
-    bool only_pinned;
-};
-
-/* Fetches it, a page at a time. */
-struct loader {
-    struct retry retry;
-    struct columba_future *reading;
-    struct want want;
-    struct id fetched_from; /* replies or pins from here on were fetched; span_end: none */
-    struct id pins[COLUMBA_PINS_MAX]; /* newest first */
-    uint32_t pin_count;
-    struct race race;
-};
 
 void loader_init(struct loader *loader, struct columba_store *store);
 /* Begins if nothing is under way. */

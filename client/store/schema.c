@@ -214,6 +214,8 @@ static const char *const migrations[] = {
            "CREATE TRIGGER wanted_changed AFTER UPDATE OF state ON wanted" THEN_REDRAWN
            "CREATE TRIGGER wanted_gone AFTER DELETE ON message"
            " BEGIN DELETE FROM wanted WHERE number = old.number; END;"
+           /* A member has asked for the text and has no copy, whatever its receipts say. */
+           "ALTER TABLE message ADD COLUMN is_owed INTEGER NOT NULL DEFAULT 0;"
            /* resend/resender.c. The key was not a reader of messages up to `held_ms`. */
            "CREATE TABLE approval (key BLOB NOT NULL, user TEXT NOT NULL, held_ms INTEGER NOT NULL,"
            " is_given INTEGER NOT NULL DEFAULT 0, PRIMARY KEY (user, key)) WITHOUT ROWID;"

@@ -13,6 +13,7 @@
 #include "client/secure/device_lists/standing.h"
 #include "client/store/chat/chat.h"
 #include "client/store/chat/reconcile.h"
+#include "client/store/resend/backfill.h"
 #include "client/store/resend/resender.h"
 #include "client/database/beside.h"
 #include "client/store/follower.h"
@@ -191,6 +192,7 @@ static void work_begin(struct columba_store *store)
         undecided_begin(store);
         reconcile_begin(store);
         resender_begin(store);
+        backfill_begin(store);
     }
 }
 
@@ -207,6 +209,7 @@ static void work_end(struct columba_store *store)
         undecided_end(store);
         reconcile_end(store);
         resender_end(store);
+        backfill_end(store);
         titles_end(store);
         scrub_end(&store->scrub);
         trim_end(store);

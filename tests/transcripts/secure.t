@@ -61,7 +61,7 @@ What the nodes do in a member's name is refused, and counted.
   >   quietly columba delete --to garden --message $id --unsigned "$@"
   > }
   $ forged --from ann; comes
-  <now>  garden  ann: [the nodes report that it was deleted, but none of the sender's current devices signed the deletion]
+  <now>  garden  ann: [the nodes report that it was deleted, but none of the sender's linked devices signed the deletion]
   $ forged --from bob --for-me; comes
   garden  [deleted for oneself] <id8>: the nodes report that this user deleted it, but none of the user's devices signed the deletion
   $ forged --from bob --for-me; comes --format json

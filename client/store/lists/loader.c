@@ -147,14 +147,15 @@ static void page_over(struct columba_future *future, void *user)
 {
     struct loader *loader = user;
     struct columba_store *store = loader->retry.store;
-    enum columba_error_code code = future->error.code;
+    const struct columba_error_info error = future->error;
     bool is_gone = future->client == NULL;
     loader->reading = NULL;
     columba_future_destroy(future);
     if (is_gone) {
         return;
     }
-    if (code != COLUMBA_ERROR_OK) {
+    const bool is_over = loader->finished != NULL && loader->finished(loader, &error);
+    if (error.code != COLUMBA_ERROR_OK && !is_over) {
         retry_later(&loader->retry);
         store_changed(store); /* the list is not loading any more */
         return;

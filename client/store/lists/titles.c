@@ -6,6 +6,7 @@
 #include "client/secure/job.h"
 #include "client/store/chat/chat.h"
 #include "client/store/internal.h"
+#include "client/store/resend/backfill.h"
 #include "proto/pair.h"
 
 /*
@@ -282,6 +283,8 @@ static void titles_go(struct titles *titles)
         retry_later(&titles->retry);
     } else if (is_found) {
         title_ask(titles);
+    } else {
+        backfill_wake(store); /* the inbox and the settings are in the file */
     }
 }
 

@@ -146,6 +146,25 @@ static bool message_find(struct resender *resender, struct post *out_post,
 
 /* ---- another device's request ---- */
 
+/* A receipt is a position, so one for a later message covers this one too. */
+static void debt_note(struct resender *resender, bool is_owed)
+{
+    struct columba_store *store = resender->retry.store;
+    const struct mail_place *place = &resender->round->place;
+    if (strcmp(resender->round->user, store->user) == 0) {
+        return;
+    }
+    database_begin(&store->database, DATABASE_WRITE);
+    if (database_do(
+            &store->database,
+            "UPDATE message SET is_owed = ?3, version = version + 1"
+            " WHERE conversation = ?1 AND id = ?2 AND is_owed != ?3",
+            VALUES(of_id(&place->conversation), of_id(&place->message), of_number(is_owed))) > 0) {
+        store_changed(store);
+    }
+    resender->round->has_failed |= database_end(&store->database) != COLUMBA_OK;
+}
+
 static void approval_await(struct resender *resender)
 {
     struct columba_store *store = resender->retry.store;
@@ -177,6 +196,9 @@ static void request_judged(struct columba_future *future, void *user)
     const bool is_done = future->error.code == COLUMBA_ERROR_OK;
     if (!request_end(resender, future)) {
         return;
+    }
+    if (is_done && verdict != RESEND_NOT_OWED && verdict != RESEND_UNANSWERED) {
+        debt_note(resender, verdict != RESEND_COPY);
     }
     if (is_done && verdict == RESEND_NEEDS_APPROVAL) {
         approval_await(resender);
@@ -247,6 +269,9 @@ static bool request_begin(struct resender *resender, struct slice value)
     if (is_withdrawn || (!is_found && is_hopeless(resender))) {
         return row_remove(resender);
     }
+    if (approval == APPROVAL_AWAITED) {
+        debt_note(resender, true);
+    }
     if (approval == APPROVAL_AWAITED || round->conversation[0] == '\0') {
         return false;
     }
@@ -302,6 +327,10 @@ static void answer_apply(struct resender *resender)
         }
         post_put(store, &place->conversation, &copy, ROW_OPENED);
         opened_changes_release(store, &place->conversation, &place->message);
+        database_do(&store->database, /* no session has delivered it to the application */
+                    "UPDATE message SET incoming = 1 WHERE number = ?1 AND incoming = 0"
+                    " AND id > (SELECT marker FROM conversation WHERE id = ?2) AND countable",
+                    VALUES(of_number(post.number), of_id(&place->conversation)));
     }
     conversation_touch(&store->database, &place->conversation);
     store_changed(store);

@@ -258,9 +258,9 @@ static void pause_over(struct core *core, struct op *op)
     (round->is_taken_back ? round_prepare : round_look)(core, round);
 }
 
-static uint64_t round_random(const struct core *core, struct round *round)
+static uint64_t round_random(const struct core *core, const struct round *round)
 {
-    const uint64_t parts[2] = {round->promised, round->attempts++};
+    const uint64_t parts[2] = {round->promised, round->attempts};
     return XXH3_64bits_withSeed(parts, sizeof(parts), core->config.seed);
 }
 
@@ -270,6 +270,7 @@ static void round_pause(struct core *core, struct round *round)
         round_fail(core, round, ERR_TIMEOUT);
         return;
     }
+    round->attempts++;
     const uint64_t random = round_random(core, round);
     uint32_t most = round->attempts < 4 ? 1u << round->attempts : PAUSES_MAX;
     op_phase_next(round->op); /* what is still heard of the ballot is late */

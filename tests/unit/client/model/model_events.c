@@ -140,12 +140,38 @@ static void failures_print(const struct device *device, const struct chat *chat)
     columba_list_destroy(list);
 }
 
+static struct columba_members_change change_of(const struct device *by, const struct chat *chat,
+                                               unsigned user);
+
+/* Limit 5. The message is still owed to everybody. */
+static void returns_confirm(const struct device *device, const struct chat *chat)
+{
+    struct columba_list *list = columba_store_messages(device->store, chat->name, 1);
+    columba_list_update(list, nullptr);
+    const struct columba_stored_message *row = columba_list_message(list, 0);
+    for (unsigned user = 0; row != nullptr && user < USERS; user++) {
+        char words[64];
+        snprintf(words, sizeof words, "a removed device of %s could", user_names[user]);
+        if (chat->is_member[user] && chat->left_ms[user] > 0 && ledger.was_restored[user] &&
+            strstr(row->failure_text, words) != nullptr) {
+            story_add("%s confirms that %s is back", device->label, user_names[user]);
+            const struct columba_members_change change = change_of(device, chat, user);
+            world_call("confirming", columba_secure_add(device->secure, &change, nullptr));
+            (void)columba_store_retry(device->store, row->number);
+        }
+    }
+    columba_list_destroy(list);
+}
+
 /* A device that cannot join a group by itself waits for another member's. */
 static void queue_flush(const struct device *device, const struct chat *chat)
 {
     if (!queue_empties(device, 20 * SECOND_MS)) {
         story_add("%s is still sending", device->label);
         devices_wake();
+    }
+    if (device_status(device).failed > 0) {
+        returns_confirm(device, chat);
     }
     if (!queue_empties(device, 6 * MINUTE_MS) || device_status(device).failed > 0) {
         failures_print(device, chat);

@@ -11,7 +11,9 @@
  *   3. A restored cluster cannot deliver what it has lost.
  *   4. A device that lacks a text's key needs the device that wrote it, which must still have it
  *      and be a member. A device that was linked later may not ask for it. Keys can be lacking only
- * after a late upload, a reset or a restore.
+ *      after a late upload, a reset or a restore.
+ *   5. After a cluster's restore, a member who was removed and is back may be back by mistake. A
+ *      sender's user confirms the member, and sends again.
  */
 #ifndef COLUMBA_TESTS_UNIT_MODEL_LEDGER_H
 #define COLUMBA_TESTS_UNIT_MODEL_LEDGER_H

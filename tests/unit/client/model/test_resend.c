@@ -262,6 +262,21 @@ static void a_first_device_gets_what_its_user_was_sent(void)
     assert_string_equal(shown(&cat), "welcome|");
 }
 
+static void a_first_device_asks_before_the_chat_is_opened(void)
+{
+    phone_open(&ann);
+    phone_open(&ben);
+    group_create(3);
+    say(&ann, "one");
+    say(&ben, "two");
+    phone_open(&cat);
+    world_pass(EXCHANGE_MS);
+    assert_int_equal(incoming_count(&cat), 2);
+    phone_close(&ann);
+    phone_close(&ben);
+    assert_string_equal(shown(&cat), "one|two|");
+}
+
 static void a_users_own_device_answers_too(void)
 {
     pair_begin();
@@ -347,6 +362,35 @@ static void a_reset_needs_the_senders_approval(void)
     assert_string_equal(shown(&other), "?(waiting)|?(waiting)|");
     assert_int_equal(columba_store_resend(ann.store, "ben"), COLUMBA_ERROR_OK);
     assert_string_equal(shown(&other), "one|two|");
+}
+
+/* Of the user's message at that index, newest first. */
+static enum columba_message_state state_at(const struct phone *phone, size_t index)
+{
+    struct columba_list *list = columba_store_messages(phone->store, "club", 0);
+    columba_list_update(list, nullptr);
+    world_pass(2 * EXCHANGE_MS);
+    columba_list_update(list, nullptr);
+    const enum columba_message_state state = columba_list_message(list, index)->state;
+    columba_list_destroy(list);
+    return state;
+}
+
+static void a_later_receipt_does_not_cover_a_text_that_is_owed(void)
+{
+    pair_begin();
+    say(&ann, "one");
+    phone_close(&ben);
+    say(&ann, "two");
+    other_reset(&ben);
+    world_pass(MINUTE_MS);
+    say(&ann, "three");
+    assert_string_equal(shown(&other), "?(waiting)|?(waiting)|three|");
+    assert_int_equal(columba_store_mark_read(other.store, "club", nullptr), COLUMBA_ERROR_OK);
+    assert_int_equal(state_at(&ann, 0), COLUMBA_MESSAGE_READ);
+    assert_int_equal(state_at(&ann, 1), COLUMBA_MESSAGE_STORED);
+    assert_int_equal(columba_store_resend(ann.store, "ben"), COLUMBA_ERROR_OK);
+    assert_int_equal(state_at(&ann, 1), COLUMBA_MESSAGE_READ);
 }
 
 static void a_text_without_its_proof_is_not_shown(void)
@@ -471,12 +515,14 @@ int main(void)
         SCENE(the_longest_text_and_its_edit_take_two_answers),
         SCENE(a_sender_answers_when_it_returns),
         SCENE(a_first_device_gets_what_its_user_was_sent),
+        SCENE(a_first_device_asks_before_the_chat_is_opened),
         SCENE(a_users_own_device_answers_too),
         SCENE(a_late_upload_needs_no_request),
         SCENE(a_newcomer_gets_nothing_even_if_it_asks),
         SCENE(a_member_who_returns_gets_nothing_from_between),
         SCENE(a_device_that_was_linked_later_does_not_ask),
         SCENE(a_reset_needs_the_senders_approval),
+        SCENE(a_later_receipt_does_not_cover_a_text_that_is_owed),
         SCENE(a_text_without_its_proof_is_not_shown),
         SCENE(a_mailbox_is_private_and_a_strangers_rows_are_removed),
         SCENE(a_sender_that_has_lost_the_text_says_so),

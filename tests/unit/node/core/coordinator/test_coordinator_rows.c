@@ -63,6 +63,16 @@ static void who_comes_during_a_round_is_served_by_the_next_up_to_a_limit(void **
     assert_int_equal(world.sent[MESSAGE_BALLOT], 2 * 2);
 }
 
+static unsigned ballots_numbered;
+
+static bool counts_numbered(uint16_t node, struct effect *effect)
+{
+    (void)node;
+    const struct message *asked = request_in(effect, MESSAGE_BALLOT);
+    ballots_numbered += asked != NULL && asked->ballot.step != BALLOT_READ;
+    return true;
+}
+
 static void a_ballot_goes_above_one_of_a_clock_that_was_far_ahead(void **state)
 {
     (void)state;
@@ -75,9 +85,10 @@ static void a_ballot_goes_above_one_of_a_clock_that_was_far_ahead(void **state)
     world_begin();
     stage_peer_asks(world.stage, N1, N2, &prepare);
     stage_peer_asks(world.stage, N1, N3, &prepare);
-    counts_reset();
+    world.meddle = counts_numbered;
+    ballots_numbered = 0;
     assert_true(told(N1, swapping(0, 1))->register_state.was_changed);
-    assert_int_equal(world.sent[MESSAGE_BALLOT], 3 * 2); /* one refused, one granted, its state */
+    assert_int_equal(ballots_numbered, 3 * 2); /* one refused, one granted, its state */
 }
 
 static uint64_t outbid_at_ms[1000];
@@ -93,7 +104,8 @@ static bool outbids(uint16_t node, struct effect *effect)
                                  .vote.promised = effect->send.message->ballot.number + 1};
     assert_true(outbid_count < COUNT_OF(outbid_at_ms));
     outbid_at_ms[outbid_count] = stage_unix_ms(world.stage);
-    outbid_count += effect->send.node == N3;
+    /* Each pause ends with a read. */
+    outbid_count += effect->send.node == N3 && effect->send.message->ballot.step == BALLOT_READ;
     return peer_says(node, effect, vote);
 }
 
@@ -153,21 +165,23 @@ static void who_was_outbid_before_does_not_take_a_refusal_for_that(void **state)
     assert_answered(ERR_OVERLOADED, N1, swapping(0, 1));
 }
 
-/* The first proposal is outbid; by the next ballot others have changed it a thousand times. */
+/* The vote of a replica that has accepted the state in the last ballot that it knows. */
+static struct message settled_vote(const struct register_state *state)
+{
+    return REQUEST(VOTE, .vote = {.promised = BALLOT_END / 2,
+                                  .accepted = BALLOT_END / 2,
+                                  .state = register_state_write(state, &world.arena)});
+}
+
+/* The first proposal is outbid; by the next read others have changed it a thousand times. */
 static bool overtakes_by_far(uint16_t node, struct effect *effect)
 {
     const unsigned step = (world.sent[MESSAGE_BALLOT] + 1) / 2;
     if (effect->type != EFFECT_SEND || step == 1 || step > 3) {
         return true;
     }
-    const uint64_t number = effect->send.message->ballot.number;
     const struct register_state later = {.revision = 1000};
-    const struct message vote = {.type = MESSAGE_VOTE,
-                                 .vote = {.is_granted = true,
-                                          .promised = number,
-                                          .accepted = number - 1,
-                                          .state = register_state_write(&later, &world.arena)}};
-    return step == 2 ? outbids(node, effect) : peer_says(node, effect, vote);
+    return step == 2 ? outbids(node, effect) : peer_says(node, effect, settled_vote(&later));
 }
 
 static void a_change_of_which_nobody_can_tell_any_more_has_an_unknown_outcome(void **state)
@@ -709,7 +723,7 @@ static void a_column_that_is_over_by_a_clock_that_was_heard_is_neither_cleared_n
     assert_true(told(N1, take)->wide_page.was_changed);
 }
 
-/* Its proposal is outbid, and the next ballot finds another's change done; then no row can be read.
+/* Its proposal is outbid, and the next read finds another's change done; then no row can be read.
  */
 static bool outdoes_and_fails(uint16_t node, struct effect *effect)
 {
@@ -720,13 +734,8 @@ static bool outdoes_and_fails(uint16_t node, struct effect *effect)
     if (request_in(effect, MESSAGE_BALLOT) == NULL || step < 3 || step > 4) {
         return true;
     }
-    const uint64_t number = effect->send.message->ballot.number;
     const struct register_state later = {.revision = 2, .operation_count = 2};
-    const struct message_vote vote = {.is_granted = true,
-                                      .promised = number,
-                                      .accepted = number - 1,
-                                      .state = register_state_write(&later, &world.arena)};
-    return step == 3 ? outbids(node, effect) : peer_says(node, effect, REQUEST(VOTE, .vote = vote));
+    return step == 3 ? outbids(node, effect) : peer_says(node, effect, settled_vote(&later));
 }
 
 static void a_change_of_a_row_whose_proposal_has_lost_for_good_fails_for_sure(void **state)

@@ -446,14 +446,14 @@ static void a_register_is_told_as_a_quorum_has_it_for_good(void **state)
         {false, "wvovw.gg.", COLUMBA_OK, 2, false},
         {true, "gg.gg.", COLUMBA_OK, 1, true},
         {true, "gv.gg.", COLUMBA_OK, 1, false},
-        {true, "lgogg.gg.", COLUMBA_OK, 1, true},
-        {true, "gg.gllvv.gg.", COLUMBA_OK, 1, false},
-        {true, "gg.gllww.gg.", ERR_OUTCOME_UNKNOWN, 0, true},
+        {true, "lgogg.gg.gg.", COLUMBA_OK, 1, true},
+        {true, "gg.gllvv.", COLUMBA_OK, 1, false},
+        {true, "gg.gllww.", ERR_OUTCOME_UNKNOWN, 0, true},
         {true, "ee.", ERR_IO, 0, false},
         {true, "g??", ERR_BAD_ANSWER, 0, false},
         {true, "2..", ERR_TIMEOUT, 0, false},
         {true, "gg.2..", ERR_TIMEOUT, 0, true},
-        {true, "Ll.gg.gg.", COLUMBA_OK, 1, true},
+        {true, "Ll.gg.gg.gg.", COLUMBA_OK, 1, true},
     };
     elsewhere_begin(PARTITION_REGISTER, vote_make);
     promised_far = 0;

@@ -91,7 +91,7 @@ static void what_cannot_be_made_is_refused_with_its_reason(void **state)
     fault_free_bytes++;
     make("b");
     fault_free_bytes = 0;
-    fault_set("statvfs", 1, ENOSYS);
+    fault_set("statvfs", 2, ENOSYS); /* the first is the ledger's */
     make("c");
     order.keep = 1; /* what fails takes none away */
     assert_int_equal(truncate(at("data/store/000003.sst"), 5000000000), 0);
