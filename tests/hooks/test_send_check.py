@@ -211,6 +211,13 @@ class SendCheck(Case):
         refused = User("eve").ask("UpdateConversation", conversation=room, title="Mine")
         self.assertEqual((refused.status, self.endpoint.calls), (403, []))
 
+    def test_an_encrypted_title_is_empty(self):
+        room, stored = unique("room"), "&\ufdd0" + "7d" * 32  # proto/title_digest.h
+        self.ann.call("CreateConversation", conversation=room, title=stored, avatar=stored)
+        self.assert_checked("check.conversation", conversation=room, is_new=True, title="",
+                            avatar="")
+        self.assertNotIn("7d7d7d7d", str(self.ann.call("GetConversation", conversation=room)))
+
     def test_a_profile_is_checked(self):
         self.ann.call("UpdateProfile", displayName="Ann")
         self.assert_checked("check.profile", display_name="Ann")

@@ -13,6 +13,7 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "client/calls/encrypted_titles.h"
 #include "client/files/claim.h"
 #include "client/secure/attachments/cache.h"
 #include "client/secure/attachments/transfer.h"
@@ -373,7 +374,7 @@ static void retention_ask(struct transfer *transfer, const char *conversation)
     struct columba_client *client = transfer->secure->client;
     const bool is_brief = transfer->may_defer && !client_is_connected(client->core);
     const struct columba_call call = {.timeout_ms = is_brief ? CONNECT_WAIT_MS : 0};
-    transfer_ask(transfer, columba_conversation_get(client, conversation, &call), retention_told);
+    transfer_ask(transfer, call_conversation_row(client, conversation, &call), retention_told);
 }
 
 /* False: the transfer is over. */

@@ -65,7 +65,7 @@ export function NewChatDialog({ chats }: { chats: Conversation[] }): JSX.Element
     <Dialog title="New chat">
       <Form submit={submit}>
         <UsersInput label="To" chats={chats} />
-        <label>Group name <input name="title" dir="auto" autocomplete="off" placeholder="Optional, and not encrypted" /></label>
+        <label>Group name <input name="title" dir="auto" autocomplete="off" placeholder="Optional" /></label>
         <label>Message <input name="text" dir="auto" autocomplete="off" required /></label>
         <button class="primary">Send</button>
       </Form>
