@@ -1,5 +1,7 @@
 #include "base/details.h"
 
+#include <string.h>
+
 #include "base/limits.h"
 #include "base/name.h"
 #include "base/utf8.h"
@@ -60,4 +62,15 @@ const char *details_problem(struct slice avatar, struct slice fields)
 {
     const char *problem = avatar_problem(avatar);
     return problem != NULL ? problem : fields_problem(fields);
+}
+
+struct slice title_digest_take(struct slice *value)
+{
+    if (value->size < TITLE_SUFFIX_BYTES ||
+        memcmp(value->data + value->size - TITLE_SUFFIX_BYTES, TITLE_DIGEST_MARK,
+               strlen(TITLE_DIGEST_MARK)) != 0) {
+        return slice_of(NULL, 0);
+    }
+    value->size -= TITLE_SUFFIX_BYTES;
+    return slice_of(value->data + value->size + strlen(TITLE_DIGEST_MARK), TITLE_DIGEST_BYTES);
 }

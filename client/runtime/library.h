@@ -41,9 +41,9 @@
 #include "client/runtime/loads.h"
 #include "proto/codec.h"
 #include "proto/delegation.h"
+#include "client/runtime/title_digests.h"
 #include "proto/encryption.h"
 #include "trust/enrolment.h"
-#include "proto/title_digest.h"
 
 /* Arguments and results of one call: the largest page, opened, twice over. */
 #define FUTURE_ARENA_MAX_BYTES (8u * MIB)

@@ -6,7 +6,7 @@
 #include "client/include/columba.h"
 #include "client/include/columba_cas.h"
 #include "client/include/columba_row.h"
-#include "proto/title_digest.h"
+#include "client/runtime/title_digests.h"
 
 enum ask_type {
     ASK_NOTHING = 0,

@@ -212,7 +212,7 @@ class SendCheck(Case):
         self.assertEqual((refused.status, self.endpoint.calls), (403, []))
 
     def test_an_encrypted_title_is_empty(self):
-        room, stored = unique("room"), "&\ufdd0" + "7d" * 32  # proto/title_digest.h
+        room, stored = unique("room"), "&\ufdd0" + "7d" * 32  # base/details.h
         self.ann.call("CreateConversation", conversation=room, title=stored, avatar=stored)
         self.assert_checked("check.conversation", conversation=room, is_new=True, title="",
                             avatar="")

@@ -1,6 +1,6 @@
 /*
  * Encrypted titles and avatars; "title" means either. A *value* is [salt 32][the text][zeros], and
- * the conversation's row has its digest (proto/title_digest.h). The table "mls titles", partition
+ * the conversation's row has its digest (base/details.h). The table "mls titles", partition
  * CONVERSATION, has a row by that digest: [nonce][the value in a secret box]. Its key is exported
  * from an epoch of the group. The row is *fresh* if no device has entered the group since.
  *

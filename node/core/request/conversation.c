@@ -3,6 +3,7 @@
  * those that the user is in, or was; and nothing that may have changed since it left.
  */
 #include "base/assert.h"
+#include "base/details.h"
 #include "node/core/coordinator/members/admission.h"
 #include "node/core/coordinator/levels.h"
 #include "node/core/coordinator/members/member_row.h"
@@ -16,7 +17,6 @@
 #include "node/core/state.h"
 #include "proto/change.h"
 #include "proto/pair.h"
-#include "proto/title_digest.h"
 
 struct asked {
     struct id conversation;

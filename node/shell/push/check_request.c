@@ -4,7 +4,6 @@
 #include "base/details.h"
 #include "proto/change.h"
 #include "proto/webhook/payload.h"
-#include "proto/title_digest.h"
 
 static const char *const types[] = {
     [CHECK_SEND] = "check.send",
