@@ -174,6 +174,7 @@ struct titles {
     /* For all conversations that await a title: */
     struct alarm pause;
     uint32_t pauses;
+    bool signals; /* this round of reads asks the members for what it lacks */
 };
 
 struct inbox {

@@ -4,6 +4,7 @@
 #include "client/secure/device.h"
 #include "client/secure/file.h"
 #include "client/secure/device_lists/known.h"
+#include "client/secure/groups/title.h"
 #include "client/secure/groups/trail.h"
 #include "client/secure/groups/unvouched.h"
 #include "client/secure/resend/readers.h"
@@ -383,6 +384,9 @@ void members_settle(struct device *device, task_step settled)
 
 /* ---- between messages: admission.c ---- */
 
+/* Several typing events, so that the reads cost less than the events do. */
+#define TYPIST_FRESH_S 10U
+
 /* False too where the task has failed. */
 static bool typist_is_lacking(struct device *device)
 {
@@ -412,11 +416,21 @@ static void typist_looked(struct device *device)
     }
 }
 
+/* Typing is also how a new device asks for the title, which should not take a minute. */
+static bool typist_is_fresh(struct device *device)
+{
+    const struct slice typist = slice_of_text(device_task(device)->from);
+    struct known known;
+    return known_is_fresh(device, typist) &&
+           (!titles_exist(device, &device->conversation) || !known_read(device, typist, &known) ||
+            device->environment.now_s(NULL) - known.looked_s < TYPIST_FRESH_S);
+}
+
 static void noticer_found(struct device *device)
 {
     struct task *task = device_task(device);
     if (group_is_ours(device) &&
-        (!known_is_fresh(device, slice_of_text(task->from)) || typist_is_lacking(device))) {
+        (!typist_is_fresh(device) || (!device->is_over && typist_is_lacking(device)))) {
         people_look(device, &task->from, 1, typist_looked);
     } else if (!device->is_over) {
         task->has_more = may_lack_commits(device);

@@ -20,7 +20,9 @@
 #define PAUSE_FIRST_MS 500U
 #define PAUSE_DOUBLINGS_MAX 13U
 /* Whoever adds a device has mostly passed the title on after so many. */
-#define QUIET_PAUSES 3U
+#define QUIET_PAUSES 2U
+/* From then on, a read that ends in a signal is followed by one after this time. */
+#define ANSWER_MS 3000U
 
 static void titles_go(struct titles *titles);
 
@@ -146,7 +148,7 @@ static void pause_begin(struct titles *titles)
 {
     if (list_is_empty(&titles->pause.link)) {
         alarm_set(titles->retry.store->client, &titles->pause,
-                  (uint64_t)PAUSE_FIRST_MS << titles->pauses);
+                  titles->signals ? ANSWER_MS : (uint64_t)PAUSE_FIRST_MS << titles->pauses);
     }
 }
 
@@ -155,6 +157,7 @@ static void pauses_restart(struct titles *titles)
     if (titles->pauses > 0) {
         alarm_clear(&titles->pause);
         titles->pauses = 0;
+        titles->signals = false;
     }
     pause_begin(titles);
 }
@@ -218,7 +221,7 @@ static void title_over(struct columba_future *future, void *user)
     }
     const bool awaits = titles->is_syncing && (!is_ok || future->stamp != 0);
     /* Members who are online then add this device to the group (secure/groups/admission.c). */
-    if (awaits && is_ok && titles->pauses >= QUIET_PAUSES) {
+    if (awaits && is_ok && titles->signals) {
         columba_future_set_callback(columba_typing(store->client, store->user, titles->name, NULL),
                                     signal_over, NULL);
     }
@@ -304,9 +307,11 @@ static void pause_over(struct alarm *alarm)
     const bool has_failed = database_end(&store->database) != COLUMBA_OK;
     if (count <= 0 && !has_failed) {
         titles->pauses = 0;
+        titles->signals = false;
         return;
     }
-    titles->pauses += titles->pauses < PAUSE_DOUBLINGS_MAX;
+    titles->signals = !titles->signals && titles->pauses >= QUIET_PAUSES;
+    titles->pauses += !titles->signals && titles->pauses < PAUSE_DOUBLINGS_MAX;
     pause_begin(titles);
     titles_wake(store);
 }

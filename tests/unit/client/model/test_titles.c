@@ -207,7 +207,7 @@ static void a_recovered_device_reads_it(void)
     ben = device_install(BEN, nullptr);
     world_call("recovering", columba_archive_join(ben->store, key, nullptr));
     world_call("resetting", columba_secure_reset(ben->secure, nullptr));
-    assert_string_equal(shown(ben, 3 * MINUTE_MS), FIRST);
+    assert_string_equal(shown(ben, 30 * SECOND_MS), FIRST);
 }
 
 /* The copy cannot follow the commit that the device itself has made since. */
