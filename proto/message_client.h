@@ -395,7 +395,7 @@ struct message_conversation {
     struct slice avatar;
     struct slice fields;       /* base/details.h */
     uint32_t encryption;       /* proto/encryption.h */
-    struct slice title_digest; /* title_digest.h; empty: it is not encrypted */
+    struct slice title_digest; /* base/details.h; empty: it is not encrypted */
     struct slice avatar_digest;
 };
 #define CONVERSATION_FIELDS(F)                                                                     \
