@@ -144,7 +144,8 @@ class Connection(Resource):
     ) -> None:
         """Changes the settings that are given. `retention` is in seconds; 0 keeps messages.
 
-        `fields` replaces all of the application's fields. No setting is encrypted.
+        `fields` replaces all of the application's fields. A device encrypts the title and the
+        avatar of an encrypted group. The nodes can read all other settings.
         """
         await self._request(lib.columba_conversation_set, struct(
             "conversation_change", by=self.user, conversation=conversation, title=title,

@@ -114,6 +114,10 @@ class Encryption(Account):
 
     @operation
     async def join_archive(self, recovery_key: str) -> None:
-        """Loads the history that another device of the user has archived."""
+        """Loads the user's archived history, and continues that backup on this device.
+
+        It also recovers what was sent to the user's lost devices since they last saved. If all
+        are lost, call reset_devices() and sync_archive() afterwards.
+        """
         await self._finish(
             lib.columba_archive_join(self._store, c_string(recovery_key), self._call))

@@ -138,6 +138,7 @@ class Files(Account):
     async def sweep_files(self, *, bucket: Bucket | None = None) -> None:
         """Removes the files that nothing refers to, unless they wait for their first use.
 
-        Gateways do this regularly. Without a gateway, call it yourself.
+        Nodes and gateways do this regularly. Only gateways sweep a bucket, so without one, call it
+        yourself with `bucket`.
         """
         await self._request(lib.columba_files_sweep, struct("sweep", bucket=c_bucket(bucket)))
