@@ -20,6 +20,7 @@
 #include "node/core/coordinator/members/members.h"
 #include "node/core/coordinator/members/reader.h"
 #include "node/core/coordinator/members/throttle.h"
+#include "node/core/coordinator/rows/file_check.h"
 #include "node/core/coordinator/write.h"
 #include "node/core/machine/answer.h"
 #include "node/core/machine/clock.h"
@@ -172,6 +173,8 @@ static void send_write(struct core *core, struct op *op)
 {
     struct send *send = op->request;
     const struct fanout_order *order = &send->order;
+    file_check_at_expiry(core, &order->conversation, &order->message, order->lifetime_s,
+                         send->content);
     struct message_write write = {.packed = fragment_message(core, &order->message, send->content,
                                                              op->admission, &send->stamp),
                                   .has_outbox = true,

@@ -1,5 +1,6 @@
 /* What a change needs from the message's row, and from the record of an earlier attempt. */
 #include "node/core/coordinator/members/fanout.h"
+#include "node/core/coordinator/message_row.h"
 #include "node/core/coordinator/rows/file_check.h"
 #include "node/core/request/change/change.h"
 #include "proto/content.h"
@@ -79,4 +80,6 @@ void change_file_release(struct core *core, const struct change *change, struct 
         url = file_url_of_content(cell.value);
     }
     file_check_schedule(core, &change->conversation, url, file_url_of_content(change->content));
+    file_check_at_expiry(core, &change->conversation, &change->message, message_lifetime_of(row),
+                         change->content);
 }
