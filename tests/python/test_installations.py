@@ -115,3 +115,32 @@ def test_an_operator_removes_a_lost_only_device(cluster, install, room, tmp_path
     new = install("ben", "new")
     new.reset_devices()
     assert new.receive(60).text == "after"
+
+
+def test_a_lost_store_reports_that_its_backup_has_stopped(cluster, eventually, tmp_path):
+    def ida(**options):
+        return columba.Device("ls-ida", tmp_path, plain_files=True, timeout=60, **options)
+
+    def is_reported(device):
+        return any("recovery key" in notice.text for notice in device.notices())
+
+    cluster.device("ls-joe")
+    with ida(token=cluster.token("ls-ida")) as device:
+        device.connect()
+        device.create_conversation("ls-notes", ["ls-joe"])
+        device.send("mine", to="ls-notes")
+        device.flush()
+        key = device.create_archive()
+        device.sync_archive()
+        assert not is_reported(device)
+    (tmp_path / "store").unlink()
+
+    with ida() as device:
+        device.connect()
+        eventually(lambda: is_reported(device))
+        with pytest.raises(columba.Error, match="NOT_FOUND.*enter the recovery key"):
+            device.sync_archive()
+        device.join_archive(key)
+        device.sync_archive()
+        assert [message.text for message in device.history("ls-notes")] == ["mine"]
+        eventually(device.archive_is_current)

@@ -55,6 +55,14 @@ A linked one needs no key.
   $ columba archive join ann -d tablet --format json
   {"archive":true,"loaded":3,"unsaved":0,"current":true}
 
+A device that has lost its store says how to continue the backup.
+
+  $ rm share/columba/ann/tablet; columba archive sync ann -d tablet
+  ! columba: saving to the archive: NOT_FOUND: this device has lost its store, which had the keys of its archive: enter the recovery key, or share the archive from another device and join it, or else create a new archive
+  [2]
+  $ quietly columba archive share ann tablet; columba archive join ann -d tablet
+  messages loaded: 3, still to be saved: 0
+
 A device keeps no key that was entered on it, and goes on saving.
 
   $ new key

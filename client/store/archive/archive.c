@@ -809,6 +809,8 @@ void columba_archive_status_get(struct columba_store *store,
     const bool lacks_messages = old_copy_lacks_messages(database) && state.has_key;
     if (database_end(database) != COLUMBA_OK) {
         error_fill(&out_status->error, database->error, "%s", database->text);
+    } else if (!state.has_key && lost_store_had_archive(store)) {
+        error_fill(&out_status->error, ERR_NOT_FOUND, "%s", LOST_STORE_TEXT);
     } else if (state.is_key_unread && !keeps_key) {
         error_fill(&out_status->error, ERR_NOT_FOUND, "%s", LOST_KEY_TEXT);
     } else if (state.needs_key) {

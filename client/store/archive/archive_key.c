@@ -13,6 +13,8 @@ void key_read(struct archive *archive)
     }
     if (has_key) {
         run_next(archive);
+    } else if (lost_store_had_archive(archive->store)) {
+        run_fail(archive, ERR_NOT_FOUND, LOST_STORE_TEXT);
     } else {
         run_fail(archive, ERR_NOT_FOUND, "this device has no archive: create or join one");
     }
@@ -64,6 +66,7 @@ static void offer_told(struct archive *archive, const struct columba_future *ans
         key_taken(archive, answer);
     } else {
         archive->awaits_offer = answer->stamp != 0;
+        lost_store_notify(archive); /* not earlier, because an offer continues the backup */
         run_done(archive);
     }
 }

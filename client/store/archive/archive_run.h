@@ -72,6 +72,7 @@ struct archive {
     struct recovery_key unread_key; /* from its creation until columba_archive_key; else zeros */
     bool awaits_offer;              /* the device that links this one may yet share an archive */
     uint32_t offer_pause_ms;
+    bool has_notified_loss; /* lost_store.c: since the store was opened */
     struct lookup {
         uint64_t newest; /* of the unreadable messages that were looked up, by number */
         uint64_t due_ms;
@@ -160,6 +161,17 @@ void hidings_apply(struct archive *archive);
 bool lookup_is_due(struct archive *archive);
 /* A step: loads the entries of unreadable messages, if that is due or somebody waits. */
 void lookup_run(struct archive *archive);
+
+/* ---- lost_store.c ---- */
+
+#define LOST_STORE_TEXT                                                                            \
+    "this device has lost its store, which had the keys of its archive: enter the recovery key, "  \
+    "or share the archive from another device and join it, or else create a new archive"
+
+/* These two for a store without an archive. False too if the key file cannot be read. */
+bool lost_store_had_archive(const struct columba_store *store);
+/* Gives the application a notice if it had one. */
+void lost_store_notify(struct archive *archive);
 
 /* ---- predecessor.c ---- */
 

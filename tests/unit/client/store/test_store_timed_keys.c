@@ -67,6 +67,52 @@ static void an_archives_call_fails_with_any_of_its_transactions_and_keeps_its_le
     assert_non_null(strstr(columba_store_error(store), "create or join one"));
 }
 
+static unsigned backup_notices(void)
+{
+    unsigned count = 0;
+    pass(2 * MINUTE);
+    for (const struct columba_secure_notice *notice;
+         (notice = columba_secure_next_notice(world.open.secure)) != NULL;) {
+        count += notice->is_problem && strstr(notice->text, "enter the recovery key") != NULL;
+    }
+    return count;
+}
+
+static void store_is_lost(void)
+{
+    device_closes();
+    files_remove("alice");
+    device_opens();
+}
+
+static void a_lost_store_reports_its_archive_until_it_has_one_again(void **state)
+{
+    (void)state;
+    store_is_lost();
+    assert_int_equal(backup_notices(), 0);
+    assert_int_equal(archive_now().error.code, COLUMBA_ERROR_OK);
+
+    ENDS(columba_archive_create(store, NULL), OK);
+    assert_int_equal(columba_archive_key(store, key), COLUMBA_ERROR_OK);
+    for (unsigned has_key = 2; has_key-- > 0;) {
+        store_is_lost();
+        assert_false(archive_now().has_archive);
+        assert_int_equal(archive_now().error.code, COLUMBA_ERROR_NOT_FOUND);
+        assert_non_null(strstr(archive_now().error.text, "enter the recovery key"));
+        assert_int_equal(backup_notices(), 1);
+        assert_int_equal(backup_notices(), 0);
+        ENDS(has_key ? columba_archive_join(store, key, NULL) : columba_archive_create(store, NULL),
+             OK);
+        ENDS(columba_archive_sync(store, NULL), OK);
+        assert_true(archive_now().is_current);
+    }
+
+    ENDS(columba_archive_delete(store, NULL, NULL), OK);
+    store_is_lost();
+    assert_int_equal(backup_notices(), 0);
+    assert_int_equal(archive_now().error.code, COLUMBA_ERROR_OK);
+}
+
 static struct id late_id;
 
 static bool one_id_is_too_late(struct fake_node *whose, const struct message *request,
@@ -498,6 +544,7 @@ int test_store_timed_keys(void)
 {
     const struct CMUnitTest tests[] = {
         ARCHIVE_TEST(an_archives_call_fails_with_any_of_its_transactions_and_keeps_its_level),
+        ARCHIVE_TEST(a_lost_store_reports_its_archive_until_it_has_one_again),
         ARCHIVE_TEST(a_late_encrypted_message_moves_and_its_reply_follows),
         ARCHIVE_TEST(a_late_encrypted_send_without_a_queue_takes_the_id_that_the_nodes_name),
         ARCHIVE_TEST(nodes_get_few_copies_of_an_encrypted_message),
