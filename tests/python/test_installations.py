@@ -144,3 +144,23 @@ def test_a_lost_store_reports_that_its_backup_has_stopped(cluster, eventually, t
         device.sync_archive()
         assert [message.text for message in device.history("ls-notes")] == ["mine"]
         eventually(device.archive_is_current)
+
+
+def test_a_reset_device_gets_earlier_messages_once_the_sender_approves(cluster, eventually):
+    kim, lost = cluster.device("rs-kim"), cluster.device("rs-leo", "lost")
+    kim.create_conversation("rs-plans", ["rs-leo"])
+    kim.send("earlier", to="rs-plans")
+    assert lost.receive(60).text == "earlier"
+    lost.close()
+    new = cluster.device("rs-leo", "new")
+    new.reset_devices()
+    kim.send("later", to="rs-plans")
+    assert new.receive(60).text == "later"
+
+    def bodies():
+        return [message.body for message in new.history("rs-plans", fetch=True)]
+
+    eventually(lambda: bodies() and any("approve" in notice.text for notice in kim.notices()))
+    assert b"earlier" not in bodies()
+    kim.resend("rs-leo")
+    eventually(lambda: bodies() == [b"later", b"earlier"], bodies)
