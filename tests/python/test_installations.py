@@ -115,3 +115,52 @@ def test_an_operator_removes_a_lost_only_device(cluster, install, room, tmp_path
     new = install("ben", "new")
     new.reset_devices()
     assert new.receive(60).text == "after"
+
+
+def test_a_lost_store_reports_that_its_backup_has_stopped(cluster, eventually, tmp_path):
+    def ida(**options):
+        return columba.Device("ls-ida", tmp_path, plain_files=True, timeout=60, **options)
+
+    def is_reported(device):
+        return any("recovery key" in notice.text for notice in device.notices())
+
+    cluster.device("ls-joe")
+    with ida(token=cluster.token("ls-ida")) as device:
+        device.connect()
+        device.create_conversation("ls-notes", ["ls-joe"])
+        device.send("mine", to="ls-notes")
+        device.flush()
+        key = device.create_archive()
+        device.sync_archive()
+        assert not is_reported(device)
+    (tmp_path / "store").unlink()
+
+    with ida() as device:
+        device.connect()
+        eventually(lambda: is_reported(device))
+        with pytest.raises(columba.Error, match="NOT_FOUND.*enter the recovery key"):
+            device.sync_archive()
+        device.join_archive(key)
+        device.sync_archive()
+        assert [message.text for message in device.history("ls-notes")] == ["mine"]
+        eventually(device.archive_is_current)
+
+
+def test_a_reset_device_gets_earlier_messages_once_the_sender_approves(cluster, eventually):
+    kim, lost = cluster.device("rs-kim"), cluster.device("rs-leo", "lost")
+    kim.create_conversation("rs-plans", ["rs-leo"])
+    kim.send("earlier", to="rs-plans")
+    assert lost.receive(60).text == "earlier"
+    lost.close()
+    new = cluster.device("rs-leo", "new")
+    new.reset_devices()
+    kim.send("later", to="rs-plans")
+    assert new.receive(60).text == "later"
+
+    def bodies():
+        return [message.body for message in new.history("rs-plans", fetch=True)]
+
+    eventually(lambda: bodies() and any("approve" in notice.text for notice in kim.notices()))
+    assert b"earlier" not in bodies()
+    kim.resend("rs-leo")
+    eventually(lambda: bodies() == [b"later", b"earlier"], bodies)
