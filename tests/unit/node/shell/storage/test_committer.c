@@ -262,13 +262,15 @@ static void under_load_a_sync_comes_with_every_interval(void **state)
 {
     (void)state;
     start(false, 20);
+    const uint64_t begun_ns = uv_hrtime();
     unsigned commits = 0;
     while (counting.syncs < 5) {
         commit(++commits);
         assert_true(commits < 2000);
         pause_ms(2);
     }
-    assert_true(commits >= 10);
+    /* The committer's first interval began a moment earlier, so four are certain. */
+    assert_true(uv_hrtime() - begun_ns >= UINT64_C(4) * 20 * 1000000);
     assert_int_equal(counting.synced_commits, 0);
     stop();
 }
