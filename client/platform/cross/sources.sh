@@ -58,7 +58,8 @@ source_unpack() {
         echo "build: $folder has no patches for $package, so it lacks Debian's security fixes" >&2
     fi
     if [[ $package == sqlite3 ]]; then
-        make -s -C "$tree.part" -f Makefile.linux-gcc TOP="$tree.part" BCC=cc sqlite3.c >/dev/null
+        make -s -C "$tree.part" -f Makefile.linux-gcc TOP="$tree.part" BCC=cc sqlite3.c \
+            OPTS="-DSQLITE_OMIT_ANALYZE -DSQLITE_OMIT_REINDEX -DSQLITE_OMIT_WINDOWFUNC" >/dev/null
     fi
     mv "$tree.part" "$tree"
 }
