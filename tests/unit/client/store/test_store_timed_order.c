@@ -156,6 +156,7 @@ static void a_file_of_format_12_keeps_its_state_until_the_inbox_corrects_it(void
     device_closes();
     file_do("DROP TRIGGER wanted_gone; DROP TABLE wanted; DROP TABLE approval;"
             "DROP TABLE snapshot; ALTER TABLE archive DROP COLUMN needs_hidings;"
+            "ALTER TABLE message DROP COLUMN is_owed;"
             "ALTER TABLE conversation DROP COLUMN recreation;"
             "ALTER TABLE conversation DROP COLUMN awaits_title;"
             "ALTER TABLE conversation DROP COLUMN history;"
