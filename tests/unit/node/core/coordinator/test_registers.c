@@ -32,6 +32,10 @@ struct race {
     struct register_history history;
     struct register_question questions[QUESTIONS_MAX];
     uint32_t question_count;
+    /* An answer is judged by what was told before its own request, not before a later repetition.
+     */
+    struct register_question requests[STEPS];
+    uint32_t request_count;
     uint32_t told; /* answers */
     const char *problem;
 };
@@ -49,7 +53,7 @@ static void answered(void *context, uint64_t call, const struct message *message
     }
     race->told++;
     race->problem =
-        register_history_answer(&race->history, &race->questions[call], &message->register_state);
+        register_history_answer(&race->history, &race->requests[call], &message->register_state);
 }
 
 /* A new question, or one that was asked before. */
@@ -66,8 +70,10 @@ static void somebody_asks(struct race *race)
                                                        choose(race, 3) > 0 ? &operation : NULL);
         race->question_count += race->question_count < QUESTIONS_MAX - 1 ? 1 : 0;
     }
-    const struct message message = register_question_ask(&race->history, &race->questions[call]);
-    race_ask(race->world, (uint16_t)choose(race, RACE_NODES), call, &message);
+    const uint32_t request = race->request_count++;
+    race->requests[request] = race->questions[call];
+    const struct message message = register_question_ask(&race->history, &race->requests[request]);
+    race_ask(race->world, (uint16_t)choose(race, RACE_NODES), request, &message);
 }
 
 /* What a repair does, without the read before it. */
