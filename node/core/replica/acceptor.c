@@ -14,7 +14,6 @@ struct judging {
     struct message_ballot ballot;
     struct answer_to to;
     struct row_key key;
-    bool has_latch;
     struct latch_claim latch;
     struct message_vote vote;
 };
@@ -38,9 +37,7 @@ static void judging_end(struct core *core, struct op *op, enum columba_error err
         judging->vote = (struct message_vote){.error = error};
     }
     vote_send(core, &judging->to, &judging->vote);
-    if (judging->has_latch) {
-        latch_release(core, &judging->latch);
-    }
+    latch_release(core, &judging->latch);
     op_end(core, op);
 }
 
@@ -74,7 +71,7 @@ static bool ballot_note(struct core *core, struct op *op)
 {
     const struct judging *judging = op->request;
     const struct message_ballot *ballot = &judging->ballot;
-    COLUMBA_ASSERT(judging->has_latch && ballot->step != BALLOT_READ);
+    COLUMBA_ASSERT(ballot->step != BALLOT_READ);
     COLUMBA_ASSERT(ballot->number > 0); /* 0 stands for none */
     uint8_t number[8];
     bytes_put_u64_be(number, ballot->number);
@@ -176,7 +173,6 @@ static void row_read(struct core *core, struct op *op, const struct event *event
 static void row_ask(struct core *core, struct op *op)
 {
     const struct judging *judging = op->request;
-    COLUMBA_ASSERT(judging->has_latch == (judging->ballot.step != BALLOT_READ));
     op->read_done = row_read;
     if (!effects_read_row(&core->effects, op_reference(op), &judging->key)) {
         judging_end(core, op, ERR_NO_MEMORY);
@@ -235,11 +231,6 @@ static bool judging_begin(struct core *core, const struct message_ballot *ballot
         judging->key = (struct row_key){
             .token = partition->token, .partition = partition->id, .table = TABLE_REGISTER};
         bool is_kept = op_keep(op, ballot->state, &judging->ballot.state);
-        if (is_kept && ballot->step == BALLOT_READ) {
-            row_ask(core, op);
-            return true;
-        }
-        judging->has_latch = true; /* latch_take may call row_ask */
         if (is_kept && latch_take(core, &judging->latch, op, &partition->id, row_ask)) {
             return true;
         }

@@ -11,7 +11,8 @@
  *   ACCEPT    takes the state, unless it has promised itself to a higher ballot
  *
  * Promises and states are durable before they are told. One ballot after the other: what a
- * question reads is what the one before has written.
+ * question reads is what the one before has written. A READ waits in that line too. Otherwise it
+ * could tell a state that a repair has just brought, without the promise that was decided before.
  *
  * The row may be merged with other replicas' like every row (read repair, anti-entropy, hints). A
  * state that comes that way was proposed under its ballot, so it was made from every state that was

@@ -151,11 +151,20 @@ static void what_is_told_is_linearizable(void **state)
     races_play(race_run, 5);
 }
 
+/* In this race, a repair brings a state between a promise's read and its write. */
+static void a_read_waits_for_a_promise_that_is_being_written(void **state)
+{
+    (void)state;
+    uint64_t told = 0;
+    assert_null(race_run(13760, NULL, &told));
+}
+
 int main(int argc, char **argv)
 {
     races_choose(argc, argv, 1500);
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(what_is_told_is_linearizable),
+        cmocka_unit_test(a_read_waits_for_a_promise_that_is_being_written),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
