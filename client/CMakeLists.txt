@@ -17,7 +17,7 @@ columba_library(columba_client
     FOLDERS calls calls/login calls/references calls/tables database files runtime
         secure secure/attachments secure/device_lists secure/groups secure/messages secure/recovery
         secure/reports secure/resend
-        store store/archive store/chat store/lists store/queue store/resend
+        store store/archive store/chat store/lists store/queue store/resend app
         platform/linux platform/native platform/posix tunnel
     LIBS ${library_parts} columba_api)
 

@@ -1,173 +1,193 @@
 /*
- * What every application needs: a login, end-to-end encryption and the device store. It shows the
- * direct conversation with another user, after sending a text if one is given.
+ * A small encrypted chat: one device of one user. Each run does one command, and then prints the
+ * news until the device is up to date.
  *
  *     cc app.c $(pkg-config --cflags --libs columba) -o app
- *     COLUMBA_GATEWAY=https://… APP_JWT=… APP_PASSPHRASE=… ./app ada-data bob "Hello"
+ *     COLUMBA_GATEWAY=https://… APP_JWT=… APP_PASSPHRASE=… ./app ada-data tell bob "Hello"
  *
- * The JWT names the user. A new folder is a new device, and names itself unless the JWT does. The
- * passphrase encrypts the folder's keys and messages.
+ * The JWT names the user. A new folder is a new device. The passphrase encrypts the folder.
  */
-#include <columba_gateway.h>
-#include <columba_secure.h>
-#include <columba_store.h>
-#include <errno.h>
+#include <columba_app.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
-static _Noreturn void fail(const char *step, const char *reason)
+static const char usage[] = "usage: app FOLDER [COMMAND]\n"
+                            "  tell USER TEXT    send GROUP TEXT    show CONVERSATION\n"
+                            "  group NAME USER   add GROUP USER\n"
+                            "  approve CODE      back-up            recover KEY\n"
+                            "  remove DEVICE     sign-out\n";
+
+static struct columba_app *app;
+static const struct columba_app_parts *parts;
+
+[[noreturn]] static void fail(const char *reason)
 {
-    fprintf(stderr, "%s: %s\n", step, reason);
-    _exit(2); /* the store needs no shutdown */
+    fprintf(stderr, "%s\n", reason);
+    columba_app_close(app);
+    exit(2);
 }
 
-static const char *setting(const char *name)
+static void await(struct columba_future *future)
 {
-    const char *value = getenv(name);
-    if (value == NULL) {
-        fail(name, "set this environment variable");
+    columba_future_wait(future);
+    const struct columba_error_info error = *columba_future_error(future);
+    columba_future_destroy(future);
+    if (error.code != COLUMBA_ERROR_OK) {
+        fail(error.text);
     }
-    return value;
 }
 
-static struct columba_client *client_open(void)
+static void queued(enum columba_error_code code)
 {
-    struct columba_options *options = columba_options_create();
-    if (columba_options_set_gateway(options, setting("COLUMBA_GATEWAY")) ||
-        columba_options_set_jwt(options, setting("APP_JWT"))) {
-        fail("options", columba_options_error(options));
-    }
-    struct columba_error_info error;
-    struct columba_client *client = columba_client_create(options, &error);
-    columba_options_destroy(options);
-    if (client == NULL) {
-        fail("client", error.text);
-    }
-    return client;
-}
-
-static struct columba_store *store_open(struct columba_client *client,
-                                        struct columba_secure **out_keys)
-{
-    struct columba_error_info error;
-    const char *passphrase = setting("APP_PASSPHRASE");
-    const char *user = columba_client_user(client);
-    const struct columba_secure_new key_file = {
-        .path = "store.keys", .user = user, .passphrase = passphrase};
-    struct columba_secure *keys = columba_secure_open(client, &key_file, &error);
-    if (keys == NULL) {
-        fail("keys", error.text);
-    }
-    const struct columba_store_new store_file = {
-        .path = "store", .user = user, .passphrase = passphrase, .secure = keys};
-    struct columba_store *store = columba_store_open(client, &store_file, &error);
-    if (store == NULL) {
-        fail("store", error.text);
-    }
-    *out_keys = keys;
-    return store;
-}
-
-/* The store encrypts in any case. The setting makes the nodes reject other programs' plain text. */
-static void require_encryption(struct columba_client *client, const char *conversation,
-                               const char *other)
-{
-    const struct columba_conversation_new create = {.name = conversation,
-                                                    .by = columba_client_user(client),
-                                                    .members = &other,
-                                                    .member_count = 1,
-                                                    .encryption = COLUMBA_ENCRYPTION_ENCRYPTED};
-    struct columba_future *created = columba_conversation_create(client, &create, NULL);
-    if (columba_future_wait(created) != COLUMBA_ERROR_OK) {
-        fprintf(stderr, "%s\n", columba_future_error(created)->text);
-    }
-    columba_future_destroy(created);
-}
-
-/* Until all is sent that can be, and all is received. An error ends it too: the nodes cannot be
- * reached, or this device must be linked first. */
-static void synchronise(struct columba_client *client, struct columba_store *store)
-{
-    struct columba_store_status status;
-    do {
-        columba_dispatch(client, -1);
-        columba_store_status_get(store, &status);
-    } while (status.error.code == COLUMBA_ERROR_OK &&
-             (status.state != COLUMBA_STORE_LIVE || status.queued > status.waiting));
-    if (status.error.code != COLUMBA_ERROR_OK) {
-        fprintf(stderr, "%s\n", status.error.text);
+    if (code != COLUMBA_ERROR_OK) {
+        fail(columba_store_error(parts->store));
     }
 }
 
 /* Another user's text must not control the terminal. */
-static void print_text(const unsigned char *text)
+static void print(const char *from, const void *bytes, const char *note)
 {
-    for (; *text != '\0'; text++) {
+    printf("%s: ", from);
+    for (const unsigned char *text = bytes; *text != '\0'; text++) {
         const bool is_c1 = text[0] == 0xc2 && text[1] >= 0x80 && text[1] < 0xa0;
         text += is_c1;
         putchar(is_c1 || *text < ' ' ? ' ' : *text);
     }
+    printf("%s\n", note);
 }
 
-static void show(struct columba_store *store, const char *conversation)
+/* A real application stays in this loop. False: the device cannot work now. */
+static bool synchronise(void)
 {
-    struct columba_list *list = columba_store_messages(store, conversation, 20);
-    columba_list_update(list, NULL);
+    for (const struct columba_news *news; (news = columba_app_next(app, -1)) != NULL;) {
+        switch (news->kind) {
+        case COLUMBA_NEWS_MESSAGE:
+            print(news->from, news->text, "");
+            break;
+        case COLUMBA_NEWS_NOTICE:
+            print(news->from, news->text, " (notice)");
+            break;
+        case COLUMBA_NEWS_SEND_FAILED:
+            print(news->conversation, news->text, " (not sent)");
+            break;
+        case COLUMBA_NEWS_SYNCED:
+            return true;
+        case COLUMBA_NEWS_NEEDS_LINK:
+            printf("On your other device, approve: %s\n", news->text);
+            return false;
+        case COLUMBA_NEWS_OFFLINE:
+        case COLUMBA_NEWS_STOPPED:
+            fprintf(stderr, "%s\n", news->text);
+            return false;
+        default:
+            break;
+        }
+    }
+    return false;
+}
+
+static const char *note_of(const struct columba_stored_message *stored)
+{
+    switch (stored->state) {
+    case COLUMBA_MESSAGE_FAILED:
+        return " (not sent)";
+    case COLUMBA_MESSAGE_QUEUED:
+    case COLUMBA_MESSAGE_SENDING:
+        return " (queued)";
+    default:
+        return stored->message.is_encrypted ? "" : " (not encrypted)";
+    }
+}
+
+static void show(const char *conversation)
+{
+    struct columba_list *list = columba_store_messages(parts->store, conversation, 20);
+    if (list == NULL) {
+        fail(columba_store_error(parts->store));
+    }
+    for (columba_list_update(list, NULL); columba_list_is_loading(list);) {
+        columba_dispatch(parts->client, -1);
+        columba_list_update(list, NULL);
+    }
     for (size_t row = columba_list_count(list); row-- > 0;) {
         const struct columba_stored_message *stored = columba_list_message(list, row);
         const struct columba_message *message = &stored->message;
-        printf("%s: ", message->from);
-        print_text(message->problem == COLUMBA_ERROR_OK ? message->body : message->problem_text);
-        if (stored->state == COLUMBA_MESSAGE_FAILED) {
-            printf(" (failed: %s)", stored->failure_text);
-        } else if (stored->failure == COLUMBA_ERROR_STALE_MEMBERS) {
-            printf(" (waiting: %s)", stored->failure_text);
-        } else if (stored->state == COLUMBA_MESSAGE_QUEUED ||
-                   stored->state == COLUMBA_MESSAGE_SENDING) {
-            printf(" (queued)");
-        } else if (!message->is_encrypted) {
-            printf(" (not encrypted)");
+        const bool is_readable = message->problem == COLUMBA_ERROR_OK;
+        print(message->from, is_readable ? message->body : message->problem_text, note_of(stored));
+        if (stored->failure != COLUMBA_ERROR_OK) {
+            print("  because", stored->failure_text, "");
         }
-        putchar('\n');
     }
     columba_list_destroy(list);
 }
 
+static void back_up(void)
+{
+    char key[COLUMBA_RECOVERY_KEY_TEXT_BYTES];
+    await(columba_app_back_up(app));
+    queued(columba_archive_key(parts->store, key));
+    printf("Write down your recovery key: %s\n", key);
+}
+
+/* False: the words are no command. */
+static bool run(int count, const char *const *words)
+{
+    const char *command = words[0];
+    if (count == 3 && strcmp(command, "tell") == 0) {
+        queued(columba_app_send_to(app, words[1], words[2]));
+    } else if (count == 3 && strcmp(command, "send") == 0) {
+        queued(columba_app_send(app, words[1], words[2]));
+    } else if (count == 3 && strcmp(command, "group") == 0) {
+        const struct columba_conversation_new group = {
+            .name = words[1], .by = parts->user, .members = &words[2], .member_count = 1};
+        await(columba_conversation_create(parts->client, &group, NULL));
+    } else if (count == 3 && strcmp(command, "add") == 0) {
+        const struct columba_members_change change = {
+            .conversation = words[1], .members = &words[2], .member_count = 1};
+        await(columba_secure_add(parts->keys, &change, NULL));
+    } else if (count == 2 && strcmp(command, "show") == 0) {
+        show(words[1]);
+    } else if (count == 2 && strcmp(command, "approve") == 0) {
+        await(columba_app_approve(app, words[1]));
+    } else if (count == 2 && strcmp(command, "recover") == 0) {
+        await(columba_app_recover(app, words[1]));
+    } else if (count == 2 && strcmp(command, "remove") == 0) {
+        await(columba_app_remove(app, words[1]));
+    } else if (count == 1 && strcmp(command, "back-up") == 0) {
+        back_up();
+    } else if (count == 1 && strcmp(command, "sign-out") == 0) {
+        await(columba_app_sign_out(app));
+    } else {
+        return false;
+    }
+    return true;
+}
+
 int main(int argc, char **argv)
 {
-    char conversation[COLUMBA_NAME_MAX_BYTES + 1];
-    if (argc < 3 || argc > 4) {
-        fprintf(stderr, "usage: app FOLDER OTHER_USER [TEXT]\n");
-        return 1;
+    if (argc < 2) {
+        fail(usage);
     }
-    umask(077);
-    if ((mkdir(argv[1], 0700) != 0 && errno != EEXIST) || chdir(argv[1]) != 0) {
-        fail(argv[1], strerror(errno));
+    struct columba_error_info error;
+    app = columba_app_open(&(struct columba_app_new){.folder = argv[1],
+                                                     .gateway = getenv("COLUMBA_GATEWAY"),
+                                                     .jwt = getenv("APP_JWT"),
+                                                     .passphrase = getenv("APP_PASSPHRASE")},
+                           &error);
+    if (app == NULL) {
+        fail(error.text);
     }
-    struct columba_client *client = client_open();
-    if (!columba_direct_name(columba_client_user(client), argv[2], conversation)) {
-        fail(argv[2], "give the name of another user");
+    parts = columba_app_parts_get(app);
+    const bool is_online = synchronise();
+    if (argc > 2 && !run(argc - 2, (const char *const *)argv + 2)) {
+        fail(usage);
     }
-    struct columba_secure *keys;
-    struct columba_store *store = store_open(client, &keys);
-    if (argc == 4) {
-        require_encryption(client, conversation, argv[2]);
-        const struct columba_message_send send = {
-            .to_user = argv[2], .body = argv[3], .body_bytes = strlen(argv[3])};
-        if (columba_store_send(store, &send, NULL) != COLUMBA_ERROR_OK) {
-            fail("send", columba_store_error(store));
-        }
+    struct columba_store_status status;
+    columba_store_status_get(parts->store, &status);
+    if (is_online && status.queued > status.waiting) {
+        synchronise();
     }
-    synchronise(client, store);
-    show(store, conversation);
-    for (const struct columba_secure_notice *notice; (notice = columba_secure_next_notice(keys));) {
-        printf("notice about %s: %s\n", notice->user, notice->text);
-    }
-    columba_store_close(store);
-    columba_secure_close(keys);
-    columba_client_destroy(client);
+    columba_app_close(app);
     return 0;
 }

@@ -128,30 +128,9 @@ static void device_link(struct bridge_call *call, const struct input *input)
                  NULL);
 }
 
-/* A device that was never linked is in no conversation, but the nodes must still bar it. */
-static void device_bar(struct bridge_call *call, const struct input *input)
-{
-    const struct columba_bridge *bridge = call->bridge;
-    const struct columba_error_info *error = columba_future_error(call->future);
-    const bool is_self = strcmp(input->device.text, bridge->device) == 0;
-    const bool was_never_linked = error->code == COLUMBA_ERROR_NOT_FOUND ||
-                                  (error->code == COLUMBA_ERROR_NOT_ALLOWED && is_self);
-    if (!was_never_linked) {
-        call->error = *error;
-        return;
-    }
-    if (is_self && secure_standing(bridge->secure) == STANDING_NAME_TAKEN) {
-        return; /* the nodes would bar the device that has the name */
-    }
-    bridge_await(
-        call, columba_device_unlink(bridge->client, bridge->user, input->device.text, NULL), NULL);
-}
-
 static void device_unlink(struct bridge_call *call, const struct input *input)
 {
-    call->handles_failure = true;
-    bridge_await(call, columba_secure_unlink(call->bridge->secure, input->device.text, NULL),
-                 device_bar);
+    bridge_await(call, columba_app_remove(call->bridge->app, input->device.text), NULL);
 }
 
 static void devices_reset(struct bridge_call *call, const struct input *input)

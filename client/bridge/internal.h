@@ -12,6 +12,7 @@
 #ifndef COLUMBA_CLIENT_BRIDGE_INTERNAL_H
 #define COLUMBA_CLIENT_BRIDGE_INTERNAL_H
 
+#include "client/app/app.h"
 #include "client/bridge/bridge.h"
 #include "client/bridge/input.h"
 #include "client/bridge/output.h"
@@ -70,8 +71,9 @@ struct columba_bridge {
     char device[COLUMBA_NAME_MAX_BYTES + 1];
     struct columba_id user_id;
     struct columba_client *client;
-    struct columba_secure *secure;
-    struct columba_store *store; /* NULL: opening has failed, or this is a reader */
+    struct columba_app *app;       /* NULL: opening has failed, or this is a reader */
+    struct columba_secure *secure; /* these two are the app's */
+    struct columba_store *store;
     struct bridge_reader {
         struct key_source *keys;
         struct columba_store *store; /* for store_peek; NULL: this is no reader */

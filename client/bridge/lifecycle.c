@@ -3,7 +3,6 @@
 #include <stdio.h>
 
 #include "client/bridge/internal.h"
-#include "client/include/columba_gateway.h"
 #include "client/runtime/jwt.h"
 #include "client/secure/copy.h"
 #include "client/store/follower.h"
@@ -87,54 +86,44 @@ static bool name_choose(struct bridge_call *call, const char *key, const char *g
     return call->error.code == COLUMBA_ERROR_OK;
 }
 
-/* The files have the same names as in the Python package. */
+static bool reader_open(struct bridge_call *call, const struct columba_app_new *open)
+{
+    struct columba_bridge *bridge = call->bridge;
+    struct app_files files;
+    client_forbid_writes(bridge->client->core);
+    if (app_files_describe(open, &files, &call->error)) {
+        bridge->reader.keys = key_source_open(bridge->client, &files.keys, &call->error);
+    }
+    if (bridge->reader.keys != NULL) {
+        key_source_owner(bridge->reader.keys, bridge->user, bridge->device);
+        bridge->reader.store = store_peek_open(bridge->client, &files.store, &call->error);
+    }
+    return bridge->reader.store != NULL;
+}
+
 static bool files_open(struct bridge_call *call, const uint8_t *key)
 {
     struct columba_bridge *bridge = call->bridge;
-    const char *passphrase = call->input.passphrase.text;
-    const size_t path_bytes = strlen(call->input.folder.text) + sizeof("/store.keys");
-    char *path = arena_allocate(&call->input.arena, path_bytes);
-    if (path == NULL) {
-        bridge_fail(call, ERR_NO_MEMORY, NULL);
-        return false;
-    }
-    snprintf(path, path_bytes, "%s/store.keys", call->input.folder.text);
-    const struct columba_secure_new keys = {
-        .path = path,
+    const struct input *input = &call->input;
+    const struct columba_app_new open = {
+        .folder = input->folder.text,
+        .client = bridge->client,
         .user = bridge->user,
         .device = bridge->device,
         .store_key = key,
-        .passphrase = passphrase,
-        .allows_moderation = call->input.allow_moderation.flag,
-        .flags = call->input.plain_files.flag ? COLUMBA_SECURE_PLAIN_FILE : 0};
-    const bool is_reader = call->input.read_only.flag;
-    if (is_reader) {
-        client_forbid_writes(bridge->client->core);
-        bridge->reader.keys = key_source_open(bridge->client, &keys, &call->error);
-    } else {
-        bridge->secure = secure_open_shared(bridge->client, &keys, &call->error);
+        .passphrase = input->passphrase.text,
+        .flags = (input->plain_files.flag ? COLUMBA_APP_PLAIN_FILES : 0U) |
+                 (input->allow_moderation.flag ? COLUMBA_APP_ALLOWS_MODERATION : 0U) |
+                 (input->trust_plain.flag ? COLUMBA_APP_TRUSTS_PLAIN : 0U)};
+    if (input->read_only.flag) {
+        return reader_open(call, &open);
     }
-    if (bridge->secure == NULL && bridge->reader.keys == NULL) {
-        return false;
+    bridge->app = columba_app_open(&open, &call->error);
+    if (bridge->app != NULL) {
+        bridge->secure = bridge->app->parts.keys;
+        bridge->store = bridge->app->parts.store;
     }
-    if (is_reader) {
-        key_source_owner(bridge->reader.keys, bridge->user, bridge->device);
-    }
-    snprintf(path, path_bytes, "%s/store", call->input.folder.text);
-    const struct columba_store_new store = {
-        .path = path,
-        .user = bridge->user,
-        .device = bridge->device,
-        .secure = bridge->secure,
-        .flags = call->input.trust_plain.flag ? COLUMBA_STORE_TRUSTS_PLAIN : 0,
-        .store_key = key,
-        .passphrase = passphrase};
-    if (is_reader) {
-        bridge->reader.store = store_peek_open(bridge->client, &store, &call->error);
-        return bridge->reader.store != NULL;
-    }
-    bridge->store = columba_store_open(bridge->client, &store, &call->error);
-    return bridge->store != NULL;
+    return bridge->app != NULL;
 }
 
 static void change_note(struct columba_store *store, void *user)
@@ -187,8 +176,7 @@ void bridge_device_open(struct bridge_call *call, struct slice key)
 
 void bridge_device_close(struct columba_bridge *bridge)
 {
-    columba_store_close(bridge->store);
-    columba_secure_close(bridge->secure);
+    columba_app_close(bridge->app);
     store_peek_close(bridge->reader.store);
     key_source_close(bridge->reader.keys);
     columba_client_destroy(bridge->client);

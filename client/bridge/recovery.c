@@ -20,17 +20,10 @@ static void key_render(struct bridge_call *call, const struct input *input)
     sodium_memzero(key, sizeof(key));
 }
 
-/* The user gets the key only once it can recover something. */
-static void archive_fill(struct bridge_call *call, const struct input *input)
-{
-    (void)input;
-    bridge_await(call, columba_archive_sync(call->bridge->store, NULL), key_render);
-}
-
 static void archive_begin(struct bridge_call *call, const struct input *input)
 {
     (void)input;
-    bridge_await(call, columba_archive_create(call->bridge->store, NULL), archive_fill);
+    bridge_await(call, columba_app_back_up(call->bridge->app), key_render);
 }
 
 static void archive_sync(struct bridge_call *call, const struct input *input)

@@ -101,6 +101,8 @@ extern const bool host_replaces_open_files;
 /* Creates an empty file for its owner alone, or fails with EEXIST. It must not close a descriptor
  * of `path`: that would drop the locks of another thread's SQLite connection. */
 bool host_file_create(const char *path);
+/* Creates a folder for its owner alone, or fails with EEXIST. */
+bool host_folder_create(const char *path);
 /* Whether this process may read and write it. */
 bool host_file_is_writable(const char *path);
 /* As rename(2), but fails with EEXIST instead of replacing a file. */

@@ -393,6 +393,9 @@ void archive_begin(struct archive *archive);
 void archive_end(struct archive *archive);
 /* Inside a transaction: the session has missed events. */
 void archive_note_gap(struct archive *archive);
+/* For a store that has caught up: whether it has joined and loaded what it can. If not, it hurries.
+ */
+bool archive_settle(struct archive *archive);
 /* The hooks of these names in struct text_policy. */
 struct columba_future *archive_offer_accept(struct text_policy *policy);
 struct columba_future *archive_offer(struct text_policy *policy, const char *device);

@@ -5,6 +5,7 @@
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "client/runtime/host.h"
@@ -70,6 +71,11 @@ bool host_file_create(const char *path)
     unlink(temporary);
     errno = failed;
     return false;
+}
+
+bool host_folder_create(const char *path)
+{
+    return mkdir(path, 0700) == 0;
 }
 
 bool host_file_is_writable(const char *path)

@@ -17,7 +17,7 @@ set(host_phones ${gateway_only} platform/hosted platform/unicode platform/posix 
 set(client_folders core runtime calls calls/login calls/references calls/tables database files ${host_${SYSTEM}} bridge
     secure secure/attachments secure/device_lists secure/groups secure/messages secure/recovery
     secure/reports secure/resend
-    store store/archive store/chat store/lists store/queue store/resend)
+    store store/archive store/chat store/lists store/queue store/resend app)
 list(TRANSFORM client_folders PREPEND client/)
 set(mls_folders base base/clocks
     client/mls client/mls/crypto client/mls/group client/mls/tree client/mls/wire)

@@ -60,6 +60,11 @@ bool host_file_create(const char *path)
     return mknod(path, S_IFREG | 0600, 0) == 0;
 }
 
+bool host_folder_create(const char *path)
+{
+    return mkdir(path, 0700) == 0;
+}
+
 bool host_file_is_writable(const char *path)
 {
     /* Android rejects the flag, and has no set-user-ID programs. */

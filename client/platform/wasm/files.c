@@ -1,4 +1,5 @@
 /* The file calls of host.h. They take the place of wasi-libc's when the module is linked. */
+#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -117,6 +118,13 @@ bool host_file_create(const char *path)
 {
     const int fd = open(path, O_WRONLY | O_CREAT | O_EXCL, 0600);
     return fd >= 0 && close(fd) == 0;
+}
+
+bool host_folder_create(const char *path)
+{
+    (void)path; /* the host provides the folder */
+    errno = EEXIST;
+    return false;
 }
 
 bool host_file_is_writable(const char *path)

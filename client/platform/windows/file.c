@@ -247,6 +247,12 @@ bool host_file_create(const char *path)
     return can_open(path, O_WRONLY | O_CREAT | O_EXCL);
 }
 
+bool host_folder_create(const char *path)
+{
+    wchar_t wide[PATH_MAX];
+    return result_of(widen(path, wide) && CreateDirectoryW(wide, NULL)) == 0;
+}
+
 bool host_file_is_writable(const char *path)
 {
     return can_open(path, O_RDWR);

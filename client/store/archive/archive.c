@@ -592,6 +592,7 @@ static void archive_look(struct alarm *alarm)
     if (archive->run.steps != NULL || !store->follower.is_complete || store->is_stopped) {
         return;
     }
+    archive->has_looked = true;
     const uint64_t now_ms = library_now(store->client);
     const bool has_work = state.has_key
                               ? state.recovery != RECOVERY_NONE || has_successor || has_lookup ||
@@ -620,6 +621,21 @@ void archive_note_gap(struct archive *archive)
     archive->run.is_load_outdated = true;
     database_do_once(&store->database, "UPDATE conversation SET gathered_ms = 0 WHERE gathered_ms");
     alarm_set(store->client, &archive->alarm, LOOK_FIRST_MS);
+}
+
+bool archive_settle(struct archive *archive)
+{
+    if (archive->run.steps != NULL) {
+        return false;
+    }
+    const bool is_loading = archive_file_state(run_file_begin(archive, DATABASE_READ)).is_loading;
+    const bool has_failed = database_end(&archive->store->database) != COLUMBA_OK ||
+                            archive->error.code != COLUMBA_ERROR_OK;
+    if (has_failed || (archive->has_looked && !is_loading)) {
+        return true;
+    }
+    alarm_set(archive->store->client, &archive->alarm, 0);
+    return false;
 }
 
 struct archive *archive_create(struct columba_store *store)

@@ -72,6 +72,7 @@ struct archive {
     struct recovery_key unread_key; /* from its creation until columba_archive_key; else zeros */
     bool awaits_offer;              /* the device that links this one may yet share an archive */
     uint32_t offer_pause_ms;
+    bool has_looked;        /* for work, since the store has first caught up */
     bool has_notified_loss; /* lost_store.c: since the store was opened */
     struct lookup {
         uint64_t newest; /* of the unreadable messages that were looked up, by number */

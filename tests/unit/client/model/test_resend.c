@@ -4,13 +4,10 @@
  */
 #include <limits.h>
 #include <sqlite3.h>
-#include <sys/wait.h>
 
 #include "columba_secure.h"
 #include "columba_store.h"
-#include "tests/unit/client/model/model_world.h"
-#include "tests/unit/node/shell/stepped_cluster.h"
-#include "tests/unit/support/directory.h"
+#include "tests/unit/client/model/scene.h"
 
 constexpr uint64_t DAY_MS = UINT64_C(24) * 60 * MINUTE_MS;
 /* Less than the pause before a request is repeated, so a lost signal fails the scene. */
@@ -24,7 +21,6 @@ struct phone {
     struct columba_store *store;
 };
 
-static const char *folder;
 static struct phone ann = {.user = "ann", .name = "phone"};
 static struct phone ben = {.user = "ben", .name = "phone"};
 static struct phone cat = {.user = "cat", .name = "phone"};
@@ -33,7 +29,7 @@ static struct phone other = {.name = "other"};
 static const char *path_of(const struct phone *phone, const char *file)
 {
     static char path[PATH_MAX];
-    snprintf(path, sizeof path, "%s/%s-%s.%s", folder, phone->user, phone->name, file);
+    snprintf(path, sizeof path, "%s/%s-%s.%s", scene_folder, phone->user, phone->name, file);
     return path;
 }
 
@@ -475,37 +471,13 @@ static void after_two_weeks_both_sides_give_up(void)
     assert_int_equal(notice_count(&ann, "over 14 days old"), 1);
 }
 
-static void scene_run(void **state)
+static void phones_close(void)
 {
-    void (*const *scene)(void) = *state;
-    char *directory = directory_create();
-    int status = -1;
-    fflush(nullptr);
-    const pid_t child = fork();
-    if (child == 0) {
-        setenv("CMOCKA_TEST_ABORT", "1", 1);
-        folder = directory;
-        world_open(1, folder, false);
-        (*scene)();
-        struct phone *const phones[] = {&ann, &ben, &cat, &other};
-        for (size_t i = 0; i < sizeof phones / sizeof phones[0]; i++) {
-            phone_close(phones[i]);
-        }
-        world_close();
-        _Exit(EXIT_SUCCESS);
+    struct phone *const phones[] = {&ann, &ben, &cat, &other};
+    for (size_t i = 0; i < sizeof phones / sizeof phones[0]; i++) {
+        phone_close(phones[i]);
     }
-    waitpid(child, &status, 0);
-    directory_destroy(directory);
-    assert_int_equal(status, 0);
 }
-
-#define SCENE(function)                                                                            \
-    {                                                                                              \
-        .name = #function, .test_func = scene_run, .initial_state = &(void (*)(void))              \
-        {                                                                                          \
-            function                                                                               \
-        }                                                                                          \
-    }
 
 int main(void)
 {
@@ -528,5 +500,6 @@ int main(void)
         SCENE(a_sender_that_has_lost_the_text_says_so),
         SCENE(after_two_weeks_both_sides_give_up),
     };
+    scene_cleanup = phones_close;
     return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -1,0 +1,301 @@
+/*
+ * What a user does with their devices. Each call is a *sequence*: a step makes one request of the
+ * lower functions, and names the step that follows if it succeeds.
+ */
+#include <ctype.h>
+
+#include "base/assert.h"
+#include "client/app/app.h"
+#include "client/secure/device_lists/standing.h"
+#include "client/store/archive/archive_run.h"
+
+#define CODE_DIGITS 30U
+
+struct sequence;
+/* `last` is the finished request of the step before. */
+typedef void (*sequence_step)(struct sequence *sequence, const struct columba_future *last);
+
+/* In its future's memory. */
+struct sequence {
+    struct list link;
+    struct columba_app *app;
+    struct columba_future *future;
+    struct columba_future *request;
+    sequence_step next;
+    bool handles_failure; /* `next` runs even if the request has failed */
+    bool signs_out;
+    const char *device;
+};
+
+static void sequence_leave(struct columba_future *future)
+{
+    struct sequence *sequence = future->state;
+    future->left = nullptr;
+    list_remove(&sequence->link);
+    columba_future_destroy(sequence->request);
+    sequence->request = nullptr;
+}
+
+static void sequence_fail(struct sequence *sequence, const struct columba_error_info *error)
+{
+    COLUMBA_ASSERT(error->code != COLUMBA_ERROR_OK);
+    sequence->future->error = *error;
+    future_done(sequence->future);
+}
+
+static void sequence_finish(struct sequence *sequence, const struct columba_future *last)
+{
+    (void)last;
+    sequence->app->is_signed_out |= sequence->signs_out;
+    future_done(sequence->future);
+}
+
+static void request_finished(struct columba_future *request, void *user)
+{
+    struct sequence *sequence = user;
+    const bool goes_on = request->error.code == COLUMBA_ERROR_OK || sequence->handles_failure;
+    COLUMBA_ASSERT(request == sequence->request);
+    sequence->request = nullptr;
+    sequence->handles_failure = false;
+    if (goes_on) {
+        sequence->next(sequence, request);
+    } else {
+        sequence_fail(sequence, &request->error);
+    }
+    columba_future_destroy(request);
+}
+
+static void sequence_await(struct sequence *sequence, struct columba_future *request,
+                           sequence_step next)
+{
+    COLUMBA_ASSERT(sequence->request == nullptr && !sequence->future->is_done);
+    if (request == nullptr) {
+        future_refuse(sequence->future, ERR_NO_MEMORY, "%s", error_text(ERR_NO_MEMORY));
+        return;
+    }
+    sequence->request = request;
+    sequence->next = next;
+    columba_future_set_callback(request, request_finished, sequence);
+}
+
+/* NULL: the future is refused, or there is none. */
+static struct sequence *sequence_begin(struct columba_app *app, struct columba_future **out_future)
+{
+    struct columba_future *future =
+        call_begin_own(app == nullptr ? nullptr : app->parts.client, nullptr);
+    *out_future = future;
+    struct sequence *sequence =
+        call_is_begun(future) ? call_allocate(future, 1, sizeof(*sequence)) : nullptr;
+    if (sequence != nullptr) {
+        *sequence = (struct sequence){.app = app, .future = future};
+        list_append(&app->sequences, &sequence->link);
+        future->state = sequence;
+        future->left = sequence_leave;
+    }
+    return sequence;
+}
+
+void sequences_end(struct columba_app *app)
+{
+    while (!list_is_empty(&app->sequences)) {
+        const struct sequence *sequence = container_of(app->sequences.next, struct sequence, link);
+        future_refuse(sequence->future, ERR_CANCELLED, "the device was closed");
+    }
+}
+
+static struct columba_archive_status archive_of(const struct sequence *sequence)
+{
+    struct columba_archive_status status = {};
+    columba_archive_status_get(sequence->app->parts.store, &status);
+    return status;
+}
+
+/* ---- approving ---- */
+
+static void history_share(struct sequence *sequence, const struct columba_future *last)
+{
+    (void)last;
+    sequence_await(sequence,
+                   columba_archive_share(sequence->app->parts.store, sequence->device, nullptr),
+                   sequence_finish);
+}
+
+static void key_discard(struct sequence *sequence, const struct columba_future *last)
+{
+    (void)last;
+    sequence_await(sequence, columba_archive_forget_key(sequence->app->parts.store, nullptr),
+                   history_share);
+}
+
+/* History travels through an archive, and the link has shared the user's. Where there is none, one
+ * without a recovery key serves. A store that has lost its archive must not replace that. */
+static void device_linked(struct sequence *sequence, const struct columba_future *last)
+{
+    const struct columba_archive_status archive = archive_of(sequence);
+    if (archive.has_archive) {
+        sequence_finish(sequence, last);
+    } else if (lost_store_had_archive(sequence->app->parts.store)) {
+        sequence_fail(sequence, &archive.error);
+    } else {
+        sequence_await(sequence, columba_archive_create(sequence->app->parts.store, nullptr),
+                       key_discard);
+    }
+}
+
+/* Where the last thirty digits begin, which may have blanks between them. NULL: there are fewer. */
+static const char *digits_find(const char *code)
+{
+    const char *at = code + strlen(code);
+    for (unsigned count = 0; count < CODE_DIGITS; count += isdigit((unsigned char)*at) != 0) {
+        if (at == code || !(isdigit((unsigned char)at[-1]) || isspace((unsigned char)at[-1]))) {
+            return nullptr;
+        }
+        at--;
+    }
+    return at;
+}
+
+struct columba_future *columba_app_approve(struct columba_app *app, const char *code)
+{
+    struct columba_future *future;
+    struct sequence *sequence = sequence_begin(app, &future);
+    if (sequence == nullptr) {
+        return call_end(future);
+    }
+    const char *digits = code == nullptr ? nullptr : digits_find(code);
+    if (digits == nullptr || digits - code < 2 || digits[-1] != ' ') {
+        future_refuse(future, ERR_INVALID,
+                      "give the whole code that the new device shows: its name and thirty digits");
+        return call_end(future);
+    }
+    sequence->device = call_copy(future, slice_of(code, (size_t)(digits - code) - 1));
+    if (sequence->device != nullptr) {
+        sequence_await(sequence,
+                       columba_secure_link(app->parts.keys, sequence->device, digits, nullptr),
+                       device_linked);
+    }
+    return call_end(future);
+}
+
+/* ---- backing up and recovering ---- */
+
+static void history_save(struct sequence *sequence, const struct columba_future *last)
+{
+    (void)last;
+    sequence_await(sequence, columba_archive_sync(sequence->app->parts.store, nullptr),
+                   sequence_finish);
+}
+
+/* The user gets the key only once it can recover something. */
+struct columba_future *columba_app_back_up(struct columba_app *app)
+{
+    struct columba_future *future;
+    struct sequence *sequence = sequence_begin(app, &future);
+    if (sequence != nullptr) {
+        sequence_await(sequence, columba_archive_create(app->parts.store, nullptr), history_save);
+    }
+    return call_end(future);
+}
+
+static void standing_told(struct sequence *sequence, const struct columba_future *last)
+{
+    if (columba_future_secure_person(last)->is_linked) {
+        sequence_finish(sequence, last);
+    } else {
+        sequence_await(sequence, columba_secure_reset(sequence->app->parts.keys, nullptr),
+                       sequence_finish);
+    }
+}
+
+/* Only a key that has proved right may remove the user's other devices. */
+static void history_loaded(struct sequence *sequence, const struct columba_future *last)
+{
+    (void)last;
+    sequence_await(sequence, columba_secure_person(sequence->app->parts.keys, nullptr, nullptr),
+                   standing_told);
+}
+
+struct columba_future *columba_app_recover(struct columba_app *app, const char *recovery_key)
+{
+    struct columba_future *future;
+    struct sequence *sequence = sequence_begin(app, &future);
+    if (sequence != nullptr && recovery_key == nullptr) {
+        future_refuse(future, ERR_INVALID,
+                      "give the recovery key, or begin without history by columba_secure_reset");
+    } else if (sequence != nullptr) {
+        sequence_await(sequence, columba_archive_join(app->parts.store, recovery_key, nullptr),
+                       history_loaded);
+    }
+    return call_end(future);
+}
+
+/* ---- removing and signing out ---- */
+
+/* A device that was never linked is in no conversation, but the nodes must still bar it. */
+static void keys_unlinked(struct sequence *sequence, const struct columba_future *last)
+{
+    const struct columba_app_parts *parts = &sequence->app->parts;
+    const enum columba_error_code code = last->error.code;
+    const bool is_self = strcmp(sequence->device, parts->device) == 0;
+    const bool was_never_linked =
+        code == COLUMBA_ERROR_NOT_FOUND || (code == COLUMBA_ERROR_NOT_ALLOWED && is_self);
+    /* The nodes would bar the device that has the name. */
+    const bool is_namesake = is_self && secure_standing(parts->keys) == STANDING_NAME_TAKEN;
+    if (code == COLUMBA_ERROR_OK || (was_never_linked && is_namesake)) {
+        sequence_finish(sequence, last);
+    } else if (was_never_linked) {
+        sequence_await(sequence,
+                       columba_device_unlink(parts->client, parts->user, sequence->device, nullptr),
+                       sequence_finish);
+    } else {
+        sequence_fail(sequence, &last->error);
+    }
+}
+
+static void keys_unlink(struct sequence *sequence, const struct columba_future *last)
+{
+    (void)last;
+    sequence->handles_failure = true;
+    sequence_await(sequence,
+                   columba_secure_unlink(sequence->app->parts.keys, sequence->device, nullptr),
+                   keys_unlinked);
+}
+
+struct columba_future *columba_app_remove(struct columba_app *app, const char *device)
+{
+    struct columba_future *future;
+    struct sequence *sequence = sequence_begin(app, &future);
+    struct slice name;
+    if (sequence != nullptr && call_name(future, "device", device, &name)) {
+        sequence->device = call_copy(future, name);
+        if (sequence->device != nullptr) {
+            keys_unlink(sequence, nullptr);
+        }
+    }
+    return call_end(future);
+}
+
+struct columba_future *columba_app_sign_out(struct columba_app *app)
+{
+    struct columba_future *future;
+    struct sequence *sequence = sequence_begin(app, &future);
+    if (sequence == nullptr) {
+        return call_end(future);
+    }
+    struct columba_store_status status;
+    columba_store_status_get(app->parts.store, &status);
+    sequence->signs_out = true;
+    sequence->device = app->parts.device;
+    if (status.state == COLUMBA_STORE_STOPPED && status.error.code == COLUMBA_ERROR_UNLINKED) {
+        sequence_finish(sequence, nullptr);
+    } else if (status.queued > 0) {
+        future_refuse(future, ERR_IN_USE,
+                      "%u messages or changes have not left yet: wait for them, or cancel them",
+                      status.queued);
+    } else if (status.state != COLUMBA_STORE_NEEDS_LINK && archive_of(sequence).has_archive) {
+        sequence_await(sequence, columba_archive_sync(app->parts.store, nullptr), keys_unlink);
+    } else {
+        keys_unlink(sequence, nullptr);
+    }
+    return call_end(future);
+}
