@@ -1,7 +1,7 @@
 columba_library(columba_proto
     SOURCES act.c change.c codec.c content.c delegation.c encryption.c file_rows.c frame.c happening.c keyspace.c message.c pair.c record.c report.c request.c shape.c sharing.c tally.c tunnel.c wide.c
-        tables/table_name.c tables/wide_batch.c
-    LIBS columba_base PkgConfig::XXHASH)
+        jwt/backend_jwt.c tables/table_name.c tables/wide_batch.c
+    LIBS columba_base PkgConfig::SODIUM PkgConfig::XXHASH)
 
 columba_unit_test(act LIBS columba_proto)
 columba_unit_test(change LIBS columba_proto)

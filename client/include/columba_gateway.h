@@ -79,6 +79,36 @@ COLUMBA_API enum columba_error_code columba_client_resume(struct columba_client 
 /* Reconnects at once, unless the client is suspended. Calls in flight are retried. */
 COLUMBA_API void columba_client_network_changed(struct columba_client *client);
 
+/* --- JWTs: the backend's side ----------------------------------------------------------------- */
+
+#define COLUMBA_JWT_TEXT_BYTES (COLUMBA_JWT_MAX_BYTES + 1)
+#define COLUMBA_JWT_TTL_DEFAULT_S 900
+#define COLUMBA_JWT_TTL_MAX_S 31622400 /* 366 days */
+
+/* Only `user` is required. An empty text is INVALID. */
+struct columba_jwt_claims {
+    size_t size; /* 0, or sizeof */
+    const char *user;
+    const char *device; /* NULL: the client names its device */
+    /* Only without `device`: when the user last authenticated, in Unix time. With 0, the token
+     * cannot add a device for a user who has ever unlinked one. */
+    uint64_t signed_in_ms;
+    const char *const *audiences; /* NULL: "columba" */
+    size_t audience_count;
+    const char *issuer; /* NULL: none */
+    uint32_t ttl_s;     /* 0: COLUMBA_JWT_TTL_DEFAULT_S */
+    bool is_admin;      /* the scope columba:admin */
+    bool is_backend;    /* the scope columba:backend */
+};
+
+/* Signs a JWT (RFC 7519) with HS256. `secret` is the text of the gateway's --jwt-key file, with or
+ * without its final line break. It needs no client, and any thread may call it. INVALID, and
+ * `out_error` (may be NULL) says why. */
+COLUMBA_API enum columba_error_code columba_jwt_issue(const char *secret,
+                                                      const struct columba_jwt_claims *claims,
+                                                      char out_jwt[COLUMBA_JWT_TEXT_BYTES],
+                                                      struct columba_error_info *out_error);
+
 /* --- login: the gateway's side ---------------------------------------------------------------- */
 
 #define COLUMBA_LOGIN_TTL_MAX_S 86400

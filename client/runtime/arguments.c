@@ -37,6 +37,7 @@ const struct span_rule conversation_new_spans[] = {
 const struct span_rule members_change_spans[] = {{LIST(members_change, members, member_count)}, {END}};
 const struct span_rule session_new_spans[] = {{POSITION(session_new, cursor)}, {END}};
 const struct span_rule erase_order_spans[] = {{POSITION(erase_order, cursor)}, {END}};
+const struct span_rule jwt_claims_spans[] = {{LIST(jwt_claims, audiences, audience_count)}, {END}};
 const struct span_rule cas_change_spans[] = {{VALUE(cas_change, value)}, {END}};
 
 /* The row calls reject a key of "" themselves, with a text that suits commands and HTTP too. */

@@ -16,6 +16,7 @@
 
 #include "columba.h"
 #include "client/include/columba_erase.h"
+#include "client/include/columba_gateway.h"
 
 enum span_kind {
     SPAN_END,      /* of a struct's spans */
@@ -50,6 +51,7 @@ struct span_rule {
     X(conversation_new, conversation_new_spans)                                                    \
     X(erase_order, erase_order_spans)                                                              \
     X(import_message, import_message_spans)                                                        \
+    X(jwt_claims, jwt_claims_spans)                                                                \
     X(members_change, members_change_spans)                                                        \
     X(message_column, message_column_spans)                                                        \
     X(message_edit, message_edit_spans)                                                            \

@@ -21,7 +21,7 @@ set(client_folders core runtime calls calls/login calls/references calls/tables 
 list(TRANSFORM client_folders PREPEND client/)
 set(mls_folders base base/clocks
     client/mls client/mls/crypto client/mls/group client/mls/tree client/mls/wire)
-set(protocol_folders trust trust/noise proto proto/tables ring)
+set(protocol_folders trust trust/noise proto proto/jwt proto/tables ring)
 
 # columba_files(OUT FOLDER…): the library's C files in these folders.
 function(columba_files out)

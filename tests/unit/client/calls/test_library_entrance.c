@@ -58,6 +58,12 @@ static struct columba_error_info store_call_outcome(enum columba_error_code code
     return error;
 }
 
+static struct columba_error_info jwt_outcome(enum columba_error_code code)
+{
+    assert_int_equal(code, handle_error.code);
+    return handle_error;
+}
+
 static struct columba_error_info session_outcome(struct columba_session *opened)
 {
     columba_session_destroy(opened);
