@@ -3,8 +3,7 @@
 #include <gnutls/crypto.h>
 
 #include "base/assert.h"
-#include "base/utf8.h"
-#include "gateway/codec/codec.h"
+#include "proto/jwt/backend_jwt.h"
 
 #define BASE64URL sodium_base64_VARIANT_URLSAFE_NO_PADDING
 #define PEM_BEGIN "-----BEGIN"
@@ -22,8 +21,7 @@ struct jws_algorithm {
 
 /* The least key sizes are those of RFC 7518, section 3. */
 static const struct jws_algorithm algorithms[] = {
-    {"HS256", GNUTLS_PK_UNKNOWN, GNUTLS_SIGN_UNKNOWN, 256, 0,
-     "HS256 needs a secret of at least 32 bytes; make one with: head -c 32 /dev/urandom | base64"},
+    {"HS256", GNUTLS_PK_UNKNOWN, GNUTLS_SIGN_UNKNOWN, 0, 0, NULL}, /* see backend_jwt_secret_read */
     {"RS256", GNUTLS_PK_RSA, GNUTLS_SIGN_RSA_SHA256, 2048, 8192,
      "RS256 needs an RSA public key of 2048 to 8192 bits in PEM (BEGIN PUBLIC KEY)"},
     {"ES256", GNUTLS_PK_ECDSA, GNUTLS_SIGN_ECDSA_SHA256, 256, 256,
@@ -82,46 +80,21 @@ static bool is_bare_key(struct slice file)
     return is_key;
 }
 
-static bool is_public_key(struct slice file)
-{
-    static const char *const marks[] = {PEM_BEGIN, "\"kty\"", "ssh-rsa ", "ssh-ed25519 ",
-                                        "ecdsa-sha2-"};
-    for (size_t i = 0; i < sizeof(marks) / sizeof(marks[0]); i++) {
-        if (text_find(file, marks[i]) != NULL) {
-            return true;
-        }
-    }
-    return is_bare_key(file);
-}
-
 static const char *secret_load(struct jws_key *key, struct jws_keys *keys, struct slice file)
 {
-    const struct jws_algorithm *algorithm = keys->algorithm;
-    const size_t mark_size = utf8_byte_order_mark_size(file.data, file.size);
-    if (mark_size > 0) {
-        file = slice_of(file.data + mark_size, file.size - mark_size);
+    struct slice secret;
+    const char *problem = backend_jwt_secret_read(file, &secret);
+    if (problem != NULL) {
+        return problem;
     }
-    while (file.size > 0 &&
-           (file.data[file.size - 1] == '\n' || file.data[file.size - 1] == '\r')) {
-        file.size--;
-    }
-    /* Anyone could sign with a public key that is taken for a secret. */
-    if (is_public_key(file)) {
-        return "this is a public key or certificate, not an HS256 secret; use a PEM public key "
-               "with --jwt-algorithm";
-    }
-    if (file.size * 8 < algorithm->bits_min) {
-        return algorithm->key_rule;
-    }
-    /* Trimming would change some binary secrets, and only those. */
-    if (!codec_is_text(file)) {
-        return "the secret must be UTF-8 text; make one with: head -c 32 /dev/urandom | base64";
+    if (is_bare_key(secret)) {
+        return BACKEND_JWT_PUBLIC_KEY;
     }
     /* No error, because base64 tools wrap a long secret. */
-    if (text_find(file, "\n") != NULL) {
+    if (text_find(secret, "\n") != NULL) {
         keys->warning = "its lines count as one secret; give each secret its own --jwt-key";
     }
-    crypto_auth_hmacsha256_init(&key->hmac, file.data, file.size);
+    crypto_auth_hmacsha256_init(&key->hmac, secret.data, secret.size);
     return NULL;
 }
 
@@ -362,29 +335,4 @@ json_t *jws_verify(const struct jws_keys *keys, const struct jws_set *set, const
                         last_dot + 1, out_is_own, status);
     json_decref(header);
     return is_signed ? part_parse(first_dot + 1, last_dot, status) : NULL;
-}
-
-static void part_append(char *token, struct slice part)
-{
-    size_t used = strlen(token);
-    if (used > 0) {
-        token[used++] = '.';
-    }
-    sodium_bin2base64(token + used, JWS_MAX_BYTES - used, part.data, part.size, BASE64URL);
-}
-
-bool jws_sign(const struct jws_keys *keys, const json_t *payload, char out_token[JWS_MAX_BYTES])
-{
-    char text[JWS_MAX_BYTES * 2 / 3]; /* fits in base64, beside header and signature */
-    const size_t size = json_dumpb(payload, text, sizeof(text), JSON_COMPACT);
-    if (size == 0 || size > sizeof(text)) {
-        return false;
-    }
-    uint8_t mac[crypto_auth_hmacsha256_BYTES];
-    out_token[0] = '\0';
-    part_append(out_token, slice_of_text("{\"alg\":\"HS256\",\"typ\":\"JWT\"}"));
-    part_append(out_token, slice_of(text, size));
-    mac_compute(&keys->keys[0], slice_of_text(out_token), mac);
-    part_append(out_token, slice_of(mac, sizeof(mac)));
-    return true;
 }

@@ -59,7 +59,5 @@ void jws_set_clear(struct jws_set *set);
  * signed with one of `keys`, and not by the provider. */
 json_t *jws_verify(const struct jws_keys *keys, const struct jws_set *set, const char *token,
                    bool *out_is_own, struct status *status);
-/* Signs with the first key, for HS256. False: the payload is too large. */
-bool jws_sign(const struct jws_keys *keys, const json_t *payload, char out_token[JWS_MAX_BYTES]);
 
 #endif

@@ -47,7 +47,7 @@ static char *text_read(struct keyring *keyring, const char *option, const char *
     return text;
 }
 
-static bool jwt_file_load(struct keyring *keyring, const char *path)
+static bool jwt_file_load(struct keyring *keyring, const char *path, bool is_for_signing)
 {
     size_t size = 0;
     char *text = text_read(keyring, "--jwt-key", path, &size);
@@ -55,7 +55,11 @@ static bool jwt_file_load(struct keyring *keyring, const char *path)
         return false;
     }
     const char *problem = jws_keys_add(&keyring->jwt, slice_of(text, size));
-    text_free(text);
+    if (is_for_signing && keyring->jwt_secret == NULL) {
+        keyring->jwt_secret = text;
+    } else {
+        text_free(text);
+    }
     if (keyring->jwt.warning != NULL) {
         snprintf(keyring->warning, sizeof(keyring->warning), "--jwt-key %s: %s", path,
                  keyring->jwt.warning);
@@ -79,7 +83,7 @@ static bool jwt_load(struct keyring *keyring, const struct key_files *files)
     char *const from_environment[] = {getenv("COLUMBA_JWT_KEY"), NULL};
     for (char *const *path = files->jwt != NULL ? files->jwt : from_environment; *path != NULL;
          path++) {
-        if (!jwt_file_load(keyring, *path)) {
+        if (!jwt_file_load(keyring, *path, files->is_for_signing)) {
             return false;
         }
     }
@@ -147,6 +151,7 @@ bool keyring_load(struct keyring *keyring, const struct key_files *files)
 void keyring_clear(struct keyring *keyring)
 {
     jws_keys_clear(&keyring->jwt);
+    text_free(keyring->jwt_secret);
     tls_release(keyring->tls);
     text_free(keyring->identity);
     text_free(keyring->issuer);

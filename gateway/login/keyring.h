@@ -11,8 +11,9 @@
 /* NULL: the option was not given. */
 struct key_files {
     char *algorithm;
-    char **jwt;        /* ends with NULL */
-    bool has_provider; /* then `jwt` is optional, and has no default */
+    char **jwt;          /* ends with NULL */
+    bool has_provider;   /* then `jwt` is optional, and has no default */
+    bool is_for_signing; /* the keyring keeps the text of the first of `jwt` */
     char *tls_certificate;
     char *tls_key;
     char *issuer;
@@ -21,9 +22,10 @@ struct key_files {
 
 struct keyring {
     struct jws_keys jwt;
-    struct tls *tls; /* NULL: plain HTTP */
-    char *identity;  /* NULL: none */
-    char *issuer;    /* NULL: no keys are certified */
+    char *jwt_secret; /* NULL unless it is for signing */
+    struct tls *tls;  /* NULL: plain HTTP */
+    char *identity;   /* NULL: none */
+    char *issuer;     /* NULL: no keys are certified */
     enum tool_exit exit;
     char problem[KEYRING_TEXT_BYTES];
     char warning[KEYRING_TEXT_BYTES]; /* empty: none */

@@ -4,10 +4,7 @@
 
 #include "base/log.h"
 #include "gateway/login/jws.h"
-
-#define AUDIENCE_DEFAULT "columba"
-#define LOGIN_ADMIN_SCOPE "columba:admin"
-#define LOGIN_BACKEND_SCOPE "columba:backend"
+#include "proto/jwt/backend_jwt.h"
 
 struct claims {
     uint64_t expires_ms;

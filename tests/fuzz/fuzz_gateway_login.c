@@ -8,16 +8,20 @@
 #include "gateway/provider/jwks.h"
 
 #define NOW_MS 1000000u
+#define SECRET "a secret of more than thirty-two bytes"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 static void claims_try(struct login *login, const json_t *payload)
 {
-    char header[sizeof("Bearer ") + JWS_MAX_BYTES] = "Bearer ";
+    char header[sizeof("Bearer ") + BACKEND_JWT_MAX_BYTES] = "Bearer ";
     struct status status;
-    if (payload == NULL || !jws_sign(login->keys, payload, header + strlen(header))) {
+    char text[BACKEND_JWT_PAYLOAD_MAX_BYTES];
+    const size_t size = payload == NULL ? 0 : json_dumpb(payload, text, sizeof(text), JSON_COMPACT);
+    if (size == 0 || size > sizeof(text)) {
         return;
     }
+    backend_jwt_sign(slice_of_text(SECRET), slice_of(text, size), header + strlen(header));
     const struct claims *claims = login_check(login, header, NOW_MS, &status);
     if (claims != NULL) {
         COLUMBA_ASSERT(name_problem(slice_of_text(claims->user)) == NULL);
@@ -33,8 +37,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     static struct login login;
     if (keys.count == 0) {
         COLUMBA_ASSERT(sodium_init() >= 0 && jws_keys_init(&keys, "HS256"));
-        COLUMBA_ASSERT(
-            jws_keys_add(&keys, slice_of_text("a secret of more than thirty-two bytes")) == NULL);
+        COLUMBA_ASSERT(jws_keys_add(&keys, slice_of_text(SECRET)) == NULL);
         COLUMBA_ASSERT(login_init(&login, &keys, (struct login_rules){0}));
     }
     struct status status;
