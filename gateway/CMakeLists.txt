@@ -55,6 +55,7 @@ install(CODE "
     list(APPEND CMAKE_INSTALL_MANIFEST_FILES \"\${unit}\")" COMPONENT program)
 
 if(COLUMBA_TESTS AND COLUMBA_ROCKSDB)
+    columba_program(issue-jwt SOURCES ${PROJECT_SOURCE_DIR}/tests/gateway/issue_jwt.c LIBS libcolumba)
     add_test(NAME cluster_gateway COMMAND ${PROJECT_SOURCE_DIR}/tests/gateway/run)
     add_test(NAME cluster_gateway_go COMMAND ${PROJECT_SOURCE_DIR}/tests/gateway/go/run)
     add_test(NAME cluster_gateway_s3 COMMAND ${PROJECT_SOURCE_DIR}/tests/gateway/s3)
