@@ -87,6 +87,7 @@ static struct sequence *sequence_begin(struct columba_app *app, struct columba_f
     struct sequence *sequence =
         call_is_begun(future) ? call_allocate(future, 1, sizeof(*sequence)) : nullptr;
     if (sequence != nullptr) {
+        COLUMBA_ASSERT(app != nullptr); /* no call begins without a client */
         *sequence = (struct sequence){.app = app, .future = future};
         list_append(&app->sequences, &sequence->link);
         future->state = sequence;
