@@ -100,19 +100,24 @@ static bool files_open(struct columba_app *app, struct columba_app_new *open,
 {
     struct columba_app_parts *parts = &app->parts;
     struct app_files files;
-    if (open->user == nullptr) {
-        open->user = columba_client_user(parts->client);
-    }
-    if (open->user[0] == '\0') {
+    if (open->user == nullptr && columba_client_user(parts->client)[0] == '\0') {
         error_fill(out_error, ERR_INVALID, "give the user's name, or a JWT that has it");
         return false;
     }
+    open->user = open->user != nullptr ? open->user : columba_client_user(parts->client);
     if (!app_files_describe(open, &files, out_error)) {
         return false;
     }
     if (!host_folder_create(open->folder) && errno != EEXIST) {
         error_fill(out_error, ERR_IO, "could not create the folder %s: %s", open->folder,
                    strerror(errno));
+        return false;
+    }
+    if (access(files.store_path, F_OK) == 0 && access(files.keys_path, F_OK) != 0) {
+        error_fill(out_error, ERR_WRONG_STORE,
+                   "%s has a store but no " APP_KEYS_NAME
+                   ": restore that file, or open a new folder and link or recover there",
+                   open->folder);
         return false;
     }
     /* Shared, so that a notification extension can read along. */
@@ -150,6 +155,7 @@ struct columba_app *columba_app_open(const struct columba_app_new *given,
     }
     app->folder = folder;
     list_init(&app->sequences);
+    news_begin(app);
     if (!client_open(app, &open, error) || !files_open(app, &open, error)) {
         columba_app_close(app);
         return nullptr;

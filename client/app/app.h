@@ -21,7 +21,8 @@ struct news_desk {
     uint32_t failed_count;
     uint64_t failed_number; /* failures were told up to this message */
     bool needs_token;
-    bool has_history; /* the archive is loaded, which only the first SYNCED waits for */
+    bool has_started; /* see start_is_over */
+    struct alarm patience;
     char conversation[COLUMBA_NAME_MAX_BYTES + 1];
     char text[COLUMBA_NAME_MAX_BYTES + COLUMBA_ERROR_TEXT_BYTES];
 };
@@ -29,6 +30,7 @@ struct news_desk {
 struct columba_app {
     struct columba_app_parts parts;
     bool owns_client;
+    bool is_leaving; /* a sign-out is in flight, or has succeeded */
     bool is_signed_out;
     char *folder;
     struct news_desk desk;
@@ -47,6 +49,8 @@ struct app_files {
 bool app_files_describe(const struct columba_app_new *open, struct app_files *out_files,
                         struct columba_error_info *out_error);
 
+/* news.c */
+void news_begin(struct columba_app *app);
 /* news.c and devices.c, before the store closes. */
 void news_end(struct columba_app *app);
 void sequences_end(struct columba_app *app);

@@ -25,12 +25,16 @@ struct sequence {
     bool handles_failure; /* `next` runs even if the request has failed */
     bool signs_out;
     const char *device;
+    uint32_t ended_count; /* of sessions; the nodes could name devices for ever */
 };
 
 static void sequence_leave(struct columba_future *future)
 {
     struct sequence *sequence = future->state;
     future->left = nullptr;
+    if (sequence->signs_out) {
+        sequence->app->is_leaving = sequence->app->is_signed_out;
+    }
     list_remove(&sequence->link);
     columba_future_destroy(sequence->request);
     sequence->request = nullptr;
@@ -53,11 +57,15 @@ static void sequence_finish(struct sequence *sequence, const struct columba_futu
 static void request_finished(struct columba_future *request, void *user)
 {
     struct sequence *sequence = user;
-    const bool goes_on = request->error.code == COLUMBA_ERROR_OK || sequence->handles_failure;
+    const enum columba_error_code code = request->error.code;
+    const bool goes_on = code == COLUMBA_ERROR_OK || sequence->handles_failure;
     COLUMBA_ASSERT(request == sequence->request);
     sequence->request = nullptr;
     sequence->handles_failure = false;
-    if (goes_on) {
+    const bool lacks_session = code == COLUMBA_ERROR_NOT_FOUND && sequence->next == sequence_finish;
+    if (sequence->signs_out && (code == COLUMBA_ERROR_UNLINKED || lacks_session)) {
+        sequence_finish(sequence, request); /* another device has removed this one */
+    } else if (goes_on) {
         sequence->next(sequence, request);
     } else {
         sequence_fail(sequence, &request->error);
@@ -156,6 +164,22 @@ static const char *digits_find(const char *code)
     return at;
 }
 
+/* What stands before the digits and a blank, without the blanks around it. Empty: nothing does. */
+static struct slice name_find(const char *code, const char *digits)
+{
+    if (digits == nullptr || digits == code || !isspace((unsigned char)digits[-1])) {
+        return slice_of(nullptr, 0);
+    }
+    const char *end = digits;
+    while (end > code && isspace((unsigned char)end[-1])) {
+        end--;
+    }
+    while (code < end && isspace((unsigned char)code[0])) {
+        code++;
+    }
+    return slice_of(code, (size_t)(end - code));
+}
+
 struct columba_future *columba_app_approve(struct columba_app *app, const char *code)
 {
     struct columba_future *future;
@@ -164,12 +188,13 @@ struct columba_future *columba_app_approve(struct columba_app *app, const char *
         return call_end(future);
     }
     const char *digits = code == nullptr ? nullptr : digits_find(code);
-    if (digits == nullptr || digits - code < 2 || digits[-1] != ' ') {
+    const struct slice name = name_find(code, digits);
+    if (name.size == 0) {
         future_refuse(future, ERR_INVALID,
                       "give the whole code that the new device shows: its name and thirty digits");
         return call_end(future);
     }
-    sequence->device = call_copy(future, slice_of(code, (size_t)(digits - code) - 1));
+    sequence->device = call_copy(future, name);
     if (sequence->device != nullptr) {
         sequence_await(sequence,
                        columba_secure_link(app->parts.keys, sequence->device, digits, nullptr),
@@ -198,14 +223,37 @@ struct columba_future *columba_app_back_up(struct columba_app *app)
     return call_end(future);
 }
 
+static void sessions_list(struct sequence *sequence, const struct columba_future *last);
+
+/* A lost device that kept its session could reset the user's devices in turn. */
+static void sessions_told(struct sequence *sequence, const struct columba_future *last)
+{
+    const struct columba_app_parts *parts = &sequence->app->parts;
+    const struct columba_device_list *list = columba_future_devices(last);
+    for (size_t i = 0; i < list->count; i++) {
+        const char *name = list->devices[i].name;
+        if (strcmp(name, parts->device) != 0 && sequence->ended_count++ < COLUMBA_PAGE_MAX_ROWS) {
+            sequence_await(sequence,
+                           columba_device_unlink(parts->client, parts->user, name, nullptr),
+                           sessions_list);
+            return;
+        }
+    }
+    sequence_await(sequence, columba_secure_reset(parts->keys, nullptr), sequence_finish);
+}
+
+static void sessions_list(struct sequence *sequence, const struct columba_future *last)
+{
+    const struct columba_app_parts *parts = &sequence->app->parts;
+    (void)last;
+    sequence_await(sequence, columba_devices(parts->client, parts->user, nullptr), sessions_told);
+}
+
+/* The reset comes last, so that a call which is repeated after a failure still does all. */
 static void standing_told(struct sequence *sequence, const struct columba_future *last)
 {
-    if (columba_future_secure_person(last)->is_linked) {
-        sequence_finish(sequence, last);
-    } else {
-        sequence_await(sequence, columba_secure_reset(sequence->app->parts.keys, nullptr),
-                       sequence_finish);
-    }
+    (columba_future_secure_person(last)->is_linked ? sequence_finish : sessions_list)(sequence,
+                                                                                      last);
 }
 
 /* Only a key that has proved right may remove the user's other devices. */
@@ -285,7 +333,7 @@ struct columba_future *columba_app_sign_out(struct columba_app *app)
     }
     struct columba_store_status status;
     columba_store_status_get(app->parts.store, &status);
-    sequence->signs_out = true;
+    sequence->signs_out = app->is_leaving = true;
     sequence->device = app->parts.device;
     if (status.state == COLUMBA_STORE_STOPPED && status.error.code == COLUMBA_ERROR_UNLINKED) {
         sequence_finish(sequence, nullptr);

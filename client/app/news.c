@@ -8,7 +8,9 @@
 #include "client/app/app.h"
 #include "client/secure/device_lists/roster.h"
 #include "client/secure/job.h"
-#include "client/store/internal.h"
+#include "client/store/resend/resender.h"
+
+#define PATIENCE_MS 5000U
 
 static void message_acknowledge(struct columba_app *app)
 {
@@ -144,6 +146,29 @@ static enum columba_news_kind mode_of(const struct columba_store_status *status)
     return 0;
 }
 
+static void patience_end(struct alarm *alarm)
+{
+    container_of(alarm, struct news_desk, patience)->has_started = true;
+}
+
+/* A program may end at the first SYNCED, so that also waits for the archive's history, and for the
+ * requests and answers of texts that a device lacks. Other devices can hold those up. */
+static bool start_is_over(struct columba_app *app)
+{
+    struct news_desk *desk = &app->desk;
+    if (desk->has_started) {
+        return true;
+    }
+    if (!archive_settle(app->parts.store->archive)) {
+        return false;
+    }
+    desk->has_started = !resender_is_busy(app->parts.store);
+    if (!desk->has_started && list_is_empty(&desk->patience.link)) {
+        alarm_set(app->parts.client, &desk->patience, PATIENCE_MS);
+    }
+    return desk->has_started;
+}
+
 /* Last, so that a program which ends on SYNCED or STOPPED has had all other news. */
 static bool mode_look(struct columba_app *app, struct columba_news *news)
 {
@@ -152,9 +177,11 @@ static bool mode_look(struct columba_app *app, struct columba_news *news)
     columba_store_status_get(app->parts.store, &status);
     const enum columba_news_kind before = desk->mode;
     desk->mode = mode_of(&status);
-    if (desk->mode == COLUMBA_NEWS_SYNCED && !desk->has_history) {
-        desk->has_history = archive_settle(app->parts.store->archive);
-        desk->mode = desk->has_history ? COLUMBA_NEWS_SYNCED : 0;
+    if (desk->mode == COLUMBA_NEWS_SYNCED && !start_is_over(app)) {
+        desk->mode = 0;
+    }
+    if (desk->mode == COLUMBA_NEWS_NEEDS_LINK && app->is_leaving) {
+        desk->mode = 0;
     }
     if (desk->mode == 0 || desk->mode == before) {
         return false;
@@ -195,11 +222,14 @@ static const struct columba_news *news_find(struct columba_app *app)
 
 const struct columba_news *columba_app_next(struct columba_app *app, int timeout_ms)
 {
-    if (app == nullptr || !library_is_own(app->parts.client) ||
-        app->desk.mode == COLUMBA_NEWS_STOPPED) {
+    if (app == nullptr || !library_is_own(app->parts.client)) {
         return nullptr;
     }
     struct columba_client *client = app->parts.client;
+    if (app->desk.mode == COLUMBA_NEWS_STOPPED) {
+        columba_dispatch(client, 0); /* calls may still be in flight */
+        return nullptr;
+    }
     const uint64_t end_ms = library_now(client) + (uint64_t)(timeout_ms < 0 ? 0 : timeout_ms);
     /* The first dispatch never waits, and lets sends leave even if news is ready. */
     for (int wait_ms = 0; columba_dispatch(client, wait_ms) >= 0;) {
@@ -213,8 +243,14 @@ const struct columba_news *columba_app_next(struct columba_app *app, int timeout
     return nullptr;
 }
 
+void news_begin(struct columba_app *app)
+{
+    alarm_init(&app->desk.patience, patience_end);
+}
+
 void news_end(struct columba_app *app)
 {
+    alarm_clear(&app->desk.patience);
     message_acknowledge(app);
     columba_list_destroy(app->desk.incoming);
 }

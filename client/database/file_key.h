@@ -29,7 +29,7 @@ struct file_secret {
 
 #define FILE_SECRET_MISSING_TEXT                                                                   \
     "a new device needs a store key or a passphrase; to leave its files unencrypted, set "         \
-    "plainFiles (plain_files in Python, the flag PLAIN_FILE in C)"
+    "plainFiles (plain_files in Python, the flag for plain files in C)"
 
 static inline bool file_secret_is_given(const struct file_secret *secret)
 {

@@ -208,7 +208,8 @@ static const char *const migrations[] = {
            /* resend/wanted.h. `number` is the message's. */
            "CREATE TABLE wanted (number INTEGER PRIMARY KEY, edit_number INTEGER NOT NULL,"
            " secret BLOB, state INTEGER NOT NULL DEFAULT 0, due_ms INTEGER NOT NULL,"
-           " asked_ms INTEGER, asks INTEGER NOT NULL DEFAULT 0);"
+           " asked_ms INTEGER, asks INTEGER NOT NULL DEFAULT 0, was_unread INTEGER NOT NULL "
+           "DEFAULT 0);"
            "CREATE INDEX wanted_due ON wanted (due_ms) WHERE state = 0;"
            "CREATE TRIGGER wanted_came AFTER INSERT ON wanted" THEN_REDRAWN
            "CREATE TRIGGER wanted_changed AFTER UPDATE OF state ON wanted" THEN_REDRAWN

@@ -70,12 +70,11 @@ static void secret_checked(struct part *part, const struct message *answer)
         return;
     }
     const struct slice stored = secret_stored(&answer->wide_page);
-    if (secret_matches(state, 0, stored)) {
-        acceptance_certify(part, answer);
-    } else if (secret_matches(state, 1, stored) ||
-               (!state->is_named_by_client && stored.size == 0)) {
+    const bool is_current = secret_matches(state, 0, stored);
+    if (!is_current &&
+        (secret_matches(state, 1, stored) || (!state->is_named_by_client && stored.size == 0))) {
         acceptance_submit(future, secret_write(future), acceptance_certify);
-    } else if (!state->is_named_by_client) {
+    } else if (is_current || !state->is_named_by_client) {
         /* The token vouches for this login, but must not lock out the name's first installation. */
         acceptance_certify(part, answer);
     } else if (stored.size > 0 || state->is_linked) {

@@ -106,6 +106,7 @@ bool resend_request_read(const struct device *device, const struct mail_place *p
         name_problem(user) != nullptr) {
         return false;
     }
+    COLUMBA_ASSERT(fresh_key.data != nullptr && user.data != nullptr && signature.data != nullptr);
     memcpy(out_request->fresh_key, fresh_key.data, fresh_key.size);
     memcpy(out_request->user, user.data, user.size);
     const struct slice body = slice_of(value.data, value.size - signature.size);

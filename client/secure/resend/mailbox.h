@@ -44,9 +44,9 @@ enum resend_verdict {
     RESEND_GONE = 3,     /* no device can supply it */
     RESEND_TOO_OLD = 4,
     /* These are not written. */
-    RESEND_UNANSWERED,
-    RESEND_NEEDS_APPROVAL,
-    RESEND_NEEDS_ADMISSION, /* the asker has yet to be added to the group */
+    RESEND_UNANSWERED = 5,
+    RESEND_NEEDS_APPROVAL = 6,
+    RESEND_NEEDS_ADMISSION = 7, /* the asker has yet to be added to the group */
 };
 
 struct resend_answer {

@@ -4,13 +4,18 @@
  * A marker only ever moves forward, there as here, so nothing is lost by sending the newest.
  *
  * The nodes show a marker to the senders as a receipt. So it is sent only as far as the newest
- * message that this device has read, and the rest is held back until that is decrypted. */
+ * message that this device has read, and not past one that it has asked for. The rest is held back
+ * until that is decrypted or given up. */
 
 #define IN_UNSENT_RANGE                                                                            \
     " FROM message AS m WHERE m.conversation = c.id AND m.id > c.marker_sent AND m.id <= c.marker"
 #define RECEIPT                                                                                    \
     "iif(EXISTS (SELECT 1" IN_UNSENT_RANGE " AND m.form = 1 AND m.state = 0),"                     \
-    " (SELECT m.id" IN_UNSENT_RANGE " AND m.form = 0 ORDER BY m.id DESC LIMIT 1), c.marker)"
+    " (SELECT m.id" IN_UNSENT_RANGE                                                                \
+    " AND m.form = 0 AND m.id < ifnull((SELECT min(m.id)" IN_UNSENT_RANGE                          \
+    " AND m.form = 1 AND EXISTS (SELECT 1 FROM wanted AS w"                                        \
+    " WHERE w.number = m.number AND w.state = 0)), x'ffffffffffffffffff') ORDER BY m.id DESC "     \
+    "LIMIT 1), c.marker)"
 
 static void markers_go(struct markers *markers);
 

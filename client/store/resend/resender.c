@@ -325,12 +325,12 @@ static void answer_apply(struct resender *resender)
         if (!post.is_sealed || !row_is_opened(&stored)) {
             wanted_hasten(&store->database, post.number); /* for an edit that did not fit */
         }
-        post_put(store, &place->conversation, &copy, ROW_OPENED);
-        opened_changes_release(store, &place->conversation, &place->message);
         database_do(&store->database, /* no session has delivered it to the application */
                     "UPDATE message SET incoming = 1 WHERE number = ?1 AND incoming = 0"
-                    " AND id > (SELECT marker FROM conversation WHERE id = ?2) AND countable",
-                    VALUES(of_number(post.number), of_id(&place->conversation)));
+                    " AND (SELECT was_unread FROM wanted WHERE number = ?1)",
+                    VALUES(of_number(post.number)));
+        post_put(store, &place->conversation, &copy, ROW_OPENED);
+        opened_changes_release(store, &place->conversation, &place->message);
     }
     conversation_touch(&store->database, &place->conversation);
     store_changed(store);
@@ -588,6 +588,21 @@ void resender_resume(struct columba_store *store)
     if (resender->is_begun && !resender->is_idle && !backs_off) {
         alarm_set(store->client, &resender->retry.alarm, 0);
     }
+}
+
+/* The inbox and the settings lead to the backfill, and that to requests. */
+bool resender_is_busy(struct columba_store *store)
+{
+    const struct resender *resender = &store->resender;
+    if (store->inbox.reading != nullptr || store->titles.reading != nullptr ||
+        store->backfill.is_woken || store->backfill.loader.reading != nullptr ||
+        !list_is_empty(&store->backfill.retry.alarm.link) || resender->round != nullptr ||
+        (resender->has_mail && !resender->is_idle)) {
+        return true;
+    }
+    database_begin(&store->database, DATABASE_READ);
+    const bool has_unasked = wanted_has_unasked(&store->database);
+    return database_end(&store->database) == COLUMBA_OK && has_unasked;
 }
 
 void resender_note_mail(struct columba_store *store)

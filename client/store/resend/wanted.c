@@ -24,8 +24,10 @@ void wanted_add(struct columba_store *store, uint64_t number, uint64_t edit_numb
     randombytes_buf(secret, sizeof(secret));
     if (database_do(
             &store->database,
-            "INSERT INTO wanted (number, edit_number, secret, due_ms)"
-            " VALUES (?1, ?2, ?3, ?4) ON CONFLICT DO UPDATE SET edit_number = ?2,"
+            "INSERT INTO wanted (number, edit_number, secret, due_ms, was_unread)"
+            " VALUES (?1, ?2, ?3, ?4, EXISTS (SELECT 1 FROM message AS m JOIN conversation AS c"
+            " ON c.id = m.conversation WHERE m.number = ?1 AND m.id > c.marker AND countable)) ON "
+            "CONFLICT DO UPDATE SET edit_number = ?2,"
             " secret = ifnull(secret, ?3), due_ms = ?4, state = 0, asks = 0, asked_ms = NULL"
             " WHERE edit_number < ?2",
             VALUES(of_number(number), of_number(edit_number),
@@ -82,6 +84,12 @@ void wanted_show(struct database *database, struct columba_stored_message *out)
                 ? "encrypted: this device has no key for it, and asks its sender to send it again"
                 : "encrypted: this device has no key for it, and its sender did not send it again";
     }
+}
+
+bool wanted_has_unasked(struct database *database)
+{
+    return database_number(
+               database, "SELECT EXISTS (SELECT 1 FROM wanted WHERE state = 0 AND asks = 0)") != 0;
 }
 
 uint64_t wanted_next_due_ms(struct database *database)

@@ -44,5 +44,7 @@ bool wanted_secret(struct database *database, uint64_t number,
                    uint8_t out_secret[RESEND_SECRET_BYTES]);
 /* Its next request is due at once. */
 void wanted_hasten(struct database *database, uint64_t number);
+/* Whether a first request has still to be written. */
+bool wanted_has_unasked(struct database *database);
 
 #endif

@@ -39,8 +39,10 @@ extern struct devices devices;
 /* The user after the last one is the guest, who only joins and leaves. */
 extern const char *const user_names[USERS + 1];
 
+/* NOLINTBEGIN(bugprone-macro-parentheses): the argument is declared. */
 #define FOR_EACH_DEVICE(device)                                                                    \
     for (struct device *device = devices.all; device < devices.all + devices.count; device++)
+/* NOLINTEND(bugprone-macro-parentheses) */
 
 static inline bool device_is_linked(const struct device *device)
 {

@@ -71,10 +71,12 @@ struct ledger {
 };
 extern struct ledger ledger;
 
+/* NOLINTBEGIN(bugprone-macro-parentheses): the argument is declared. */
 #define FOR_EACH_NOTE(note)                                                                        \
     for (struct note *note = ledger.notes; note < ledger.notes + ledger.note_count; note++)
 #define FOR_EACH_CHAT(chat)                                                                        \
     for (struct chat *chat = ledger.chats; chat < ledger.chats + ledger.chat_count; chat++)
+/* NOLINTEND(bugprone-macro-parentheses) */
 
 void note_text(const struct note *note, char out_text[NOTE_TEXT_BYTES]);
 /* Its number in the device's store, by a search, which fetches nothing. 0: it has no such text. */

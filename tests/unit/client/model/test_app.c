@@ -212,6 +212,91 @@ static void an_approved_device_has_the_history_without_a_backup(void)
     assert_int_equal(columba_archive_key(parts_of(&ben)->store, key), COLUMBA_ERROR_NOT_FOUND);
 }
 
+/* Returns how many messages came before the first SYNCED. */
+static unsigned start_await(struct phone *phone)
+{
+    unsigned count = 0;
+    phone_start(phone);
+    for (const struct columba_news *news = nullptr;
+         news == nullptr || news->kind != COLUMBA_NEWS_SYNCED; world_pass(1)) {
+        news = columba_app_next(phone->app, 0);
+        count += news != nullptr && news->kind == COLUMBA_NEWS_MESSAGE;
+    }
+    return count;
+}
+
+static void programs_that_end_at_synced_exchange_a_late_copy(void)
+{
+    static const char *const members[] = {"ben", "cat"};
+    phone_open(&ann);
+    phone_open(&ben);
+    const struct columba_conversation_new club = {
+        .name = "club", .by = "ann", .members = members, .member_count = 2};
+    world_call("creating", columba_conversation_create(parts_of(&ann)->client, &club, nullptr));
+    assert_int_equal(columba_app_send(ann.app, "club", "one"), COLUMBA_ERROR_OK);
+    world_pass(2 * SECOND_MS);
+    phones_close();
+    tablet.user = "cat";
+    unsigned count = 0;
+    for (unsigned run = 0; run < 3; run++) {
+        count += start_await(&tablet);
+        phone_close(&tablet);
+        start_await(&ann);
+        phone_close(&ann);
+    }
+    assert_int_equal(count, 1);
+}
+
+static void a_pasted_code_may_have_other_blanks(void)
+{
+    char code[COLUMBA_NAME_MAX_BYTES + 50];
+    chat_begin();
+    phone_open(&tablet);
+    snprintf(code, sizeof code, "  %s\r\n", text_in(&tablet, COLUMBA_NEWS_NEEDS_LINK));
+    *strchr(code + 2, ' ') = '\n';
+    *strrchr(code, ' ') = '\t';
+    world_call("approving", columba_app_approve(ben.app, code));
+    assert_int_equal(device_count(&ann), 2);
+}
+
+static void a_sign_out_shows_no_code_and_needs_no_first_sync(void)
+{
+    chat_begin();
+    tablet_approve();
+    world_pass(20 * SECOND_MS);
+    char name[COLUMBA_NAME_MAX_BYTES + 1];
+    snprintf(name, sizeof name, "%s", parts_of(&tablet)->device);
+    phone_close(&tablet);
+    world_call("removing", columba_app_remove(ben.app, name));
+    phone_start(&tablet);
+    struct phone *const phones[] = {&tablet, &ben};
+    for (size_t i = 0; i < 2; i++) {
+        struct columba_future *future = columba_app_sign_out(phones[i]->app);
+        for (; !columba_future_is_done(future); world_pass(1)) {
+            const struct columba_news *news = columba_app_next(phones[i]->app, 0);
+            assert_true(news == nullptr || news->kind != COLUMBA_NEWS_NEEDS_LINK);
+        }
+        assert_int_equal(code_of(future), COLUMBA_ERROR_OK);
+    }
+}
+
+static void a_lost_key_file_is_named(void)
+{
+    struct columba_error_info error;
+    char path[PATH_MAX + 20];
+    phone_open(&ann);
+    phone_close(&ann);
+    snprintf(path, sizeof path, "%s/store.keys", folder_of(&ann));
+    assert_int_equal(unlink(path), 0);
+    struct columba_client *client = world_connect("ann");
+    const struct columba_app_new open = {
+        .folder = folder_of(&ann), .client = client, .user = "ann", .store_key = store_key};
+    assert_null(columba_app_open(&open, &error));
+    assert_non_null(strstr(error.text, "no store.keys"));
+    assert_int_not_equal(access(path, F_OK), 0);
+    world_disconnect(client);
+}
+
 static void the_first_synced_waits_for_the_history(void)
 {
     chat_begin();
@@ -220,11 +305,7 @@ static void the_first_synced_waits_for_the_history(void)
     snprintf(code, sizeof code, "%s", text_in(&tablet, COLUMBA_NEWS_NEEDS_LINK));
     phone_close(&tablet);
     world_call("approving", columba_app_approve(ben.app, code));
-    phone_start(&tablet);
-    for (const struct columba_news *news = nullptr;
-         news == nullptr || news->kind != COLUMBA_NEWS_SYNCED; world_pass(1)) {
-        news = columba_app_next(tablet.app, 0);
-    }
+    start_await(&tablet);
     struct columba_list *found = columba_store_search(parts_of(&tablet)->store, "one", nullptr, 0);
     columba_list_update(found, nullptr);
     assert_int_equal(columba_list_count(found), 1);
@@ -262,6 +343,8 @@ static void only_the_right_key_recovers_and_replaces_the_lost_device(void)
     world_call("recovering", columba_app_recover(tablet.app, key));
     assert_int_equal(columba_app_send_to(ann.app, "ben", "three"), COLUMBA_ERROR_OK);
     assert_string_equal(history_of(&tablet), "one|two|three|");
+    phone_open(&ben);
+    assert_non_null(news_of(&ben, COLUMBA_NEWS_STOPPED));
 }
 
 static void a_linked_device_recovers_without_removing_the_others(void)
@@ -347,6 +430,10 @@ int main(void)
         SCENE(each_send_is_followed_by_synced_or_its_failure),
         SCENE(a_group_tells_of_its_members),
         SCENE(an_approved_device_has_the_history_without_a_backup),
+        SCENE(programs_that_end_at_synced_exchange_a_late_copy),
+        SCENE(a_pasted_code_may_have_other_blanks),
+        SCENE(a_sign_out_shows_no_code_and_needs_no_first_sync),
+        SCENE(a_lost_key_file_is_named),
         SCENE(the_first_synced_waits_for_the_history),
         SCENE(a_wrong_code_links_nothing),
         SCENE(only_the_right_key_recovers_and_replaces_the_lost_device),

@@ -383,10 +383,12 @@ static void a_later_receipt_does_not_cover_a_text_that_is_owed(void)
     say(&ann, "three");
     assert_string_equal(shown(&other), "?(waiting)|?(waiting)|three|");
     assert_int_equal(columba_store_mark_read(other.store, "club", nullptr), COLUMBA_ERROR_OK);
-    assert_int_equal(state_at(&ann, 0), COLUMBA_MESSAGE_READ);
+    assert_int_equal(state_at(&ann, 0), COLUMBA_MESSAGE_DELIVERED);
     assert_int_equal(state_at(&ann, 1), COLUMBA_MESSAGE_STORED);
     assert_int_equal(columba_store_resend(ann.store, "ben"), COLUMBA_ERROR_OK);
     assert_int_equal(state_at(&ann, 1), COLUMBA_MESSAGE_READ);
+    assert_int_equal(state_at(&ann, 0), COLUMBA_MESSAGE_READ);
+    assert_int_equal(incoming_count(&other), 3); /* although they were marked as read before */
 }
 
 static void a_text_without_its_proof_is_not_shown(void)
