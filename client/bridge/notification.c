@@ -211,9 +211,14 @@ static void stored_confirmed(struct bridge_call *call, const struct input *input
 {
     struct notification *notification = call->notification;
     const struct columba_error_info *error = columba_future_error(call->future);
-    (void)input;
     if (error->code == COLUMBA_ERROR_NOT_FOUND) {
         call->error = *error;
+        return;
+    }
+    /* The store can have a message before it has decrypted the title. */
+    if (error->code == COLUMBA_ERROR_OK && notification->peek.title[0] == '\0' &&
+        !title_digests_are_empty(&notification->pushed.digests)) {
+        message_fetched(call, input);
         return;
     }
     notification->pushed.name = notification->peek.name;
