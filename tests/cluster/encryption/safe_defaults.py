@@ -138,9 +138,10 @@ def a_device_joins_no_archive_that_it_was_not_meant_to() -> None:
     phone.link(tablet)
     tablet("unlink", device=phone.name)  # it was stolen
     laptop.open()
-    for each in (kiosk, laptop):
+    # The laptop's offer is part of its link. test_app has one that a thief makes later.
+    for each, is_meant in ((kiosk, False), (laptop, True)):
         each.link(tablet)  # this looks for an offer first
-        assert not each("status")["archive"]["exists"]
+        assert each("status")["archive"]["exists"] == is_meant
         assert "error" not in each("status")["archive"]
 
 

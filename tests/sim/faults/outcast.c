@@ -119,7 +119,8 @@ static struct message attempt_of(struct outcast *outcast)
     }
     const uint64_t drawn = random_under(&outcast->random, 6);
     if (drawn == 0) {
-        return REQUEST(TYPING, typing, conversation_id(outcast), slice_of_text(outcast->name));
+        return REQUEST(TYPING, typing, .conversation = conversation_id(outcast),
+                       .from = slice_of_text(outcast->name));
     }
     if (drawn == 1 && outcast->loss != LOSS_BLOCKED) {
         return REQUEST(MEMBERS_READ, members_read, conversation_id(outcast),

@@ -280,6 +280,29 @@ static void a_sign_out_shows_no_code_and_needs_no_first_sync(void)
     }
 }
 
+static void a_later_offer_of_a_removed_device_is_ignored(void)
+{
+    struct columba_archive_status archive;
+    char name[COLUMBA_NAME_MAX_BYTES + 1];
+    chat_begin();
+    phone_open(&tablet);
+    char code[COLUMBA_NAME_MAX_BYTES + 40];
+    snprintf(code, sizeof code, "%s", text_in(&tablet, COLUMBA_NEWS_NEEDS_LINK));
+    snprintf(name, sizeof name, "%s", parts_of(&tablet)->device);
+    phone_close(&tablet);
+    world_call("approving", columba_app_approve(ben.app, code));
+    phone_close(&ann);
+    ann = (struct phone){.user = "ben", .name = "laptop"};
+    phone_open(&ann);
+    world_call("approving", columba_app_approve(ben.app, text_in(&ann, COLUMBA_NEWS_NEEDS_LINK)));
+    world_pass(11 * MINUTE_MS);
+    world_call("the thief's offer", columba_archive_share(parts_of(&ben)->store, name, nullptr));
+    world_call("removing", columba_app_remove(ann.app, parts_of(&ben)->device));
+    start_await(&tablet);
+    columba_archive_status_get(parts_of(&tablet)->store, &archive);
+    assert_false(archive.has_archive);
+}
+
 static void a_lost_key_file_is_named(void)
 {
     struct columba_error_info error;
@@ -433,6 +456,7 @@ int main(void)
         SCENE(programs_that_end_at_synced_exchange_a_late_copy),
         SCENE(a_pasted_code_may_have_other_blanks),
         SCENE(a_sign_out_shows_no_code_and_needs_no_first_sync),
+        SCENE(a_later_offer_of_a_removed_device_is_ignored),
         SCENE(a_lost_key_file_is_named),
         SCENE(the_first_synced_waits_for_the_history),
         SCENE(a_wrong_code_links_nothing),
