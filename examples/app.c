@@ -74,7 +74,7 @@ static bool synchronise(void)
         case COLUMBA_NEWS_SYNCED:
             return true;
         case COLUMBA_NEWS_NEEDS_LINK:
-            printf("On your other device, approve: %s\n", news->text);
+            printf("Link this device. On your other one, approve: %s\n", news->text);
             return false;
         case COLUMBA_NEWS_OFFLINE:
         case COLUMBA_NEWS_STOPPED:

@@ -226,6 +226,11 @@ static bool has_live_peer(const struct core *core)
     return false;
 }
 
+bool clock_lacks_witness(const struct core *core)
+{
+    return !clock_may_stamp(core) && !clock_is_alone(core) && !has_live_peer(core);
+}
+
 /* With a peer, the answers that confirm the clock are usually on their way, so the client retries.
  * A read stamps nothing, but judges TTLs: it waits only for the first comparison. */
 static enum columba_error unconfirmed_error(const struct core *core, uint32_t type)

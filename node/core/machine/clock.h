@@ -37,6 +37,8 @@ bool clock_is_behind(const struct core *core, uint64_t stamp);
 uint64_t clock_message_ms(const struct core *core);
 /* There is no other node whose clock could be compared with this one's. */
 bool clock_is_alone(const struct core *core);
+/* It is not confirmed, and every node that could tell that it is wrong is down. */
+bool clock_lacks_witness(const struct core *core);
 /* Above the stamps that a single node made before it started, in case its clock was set back by a
  * few seconds meanwhile. 0 with peers, which remember them. */
 uint64_t clock_stamp_before_start(const struct core *core);

@@ -733,6 +733,19 @@ static bool read_former_too(const struct core *core, struct op *op)
     return true;
 }
 
+/* A partition's only replica is a quorum, but by a wrong clock it would hide live messages or show
+ * expired ones. A client that names ONE accepts that. */
+static bool expiry_is_unknown(const struct core *core, struct op *op, enum consistency level)
+{
+    if (op->connection == 0 || op->connection == CONNECTION_OWN || level == CONSISTENCY_ONE ||
+        level == CONSISTENCY_LOCAL_ONE || !clock_lacks_witness(core)) {
+        return false;
+    }
+    op->status.text = slice_of_text(
+        "too few nodes are up to confirm this node's clock: start more nodes, or read at ONE");
+    return true;
+}
+
 void read_start_batched(struct core *core, struct op *op, const struct partition *partition,
                         const struct message_read *query, enum consistency level,
                         struct read_batch *batch, op_next *done)
@@ -770,7 +783,8 @@ void read_start_batched(struct core *core, struct op *op, const struct partition
     if (op_is_traced(op)) {
         trace_plan(core, op, TRACE_READ, read->partition.replicas, level, read->plan.needed);
     }
-    if (!consistency_is_possible(&read->plan, alive, &op->status.needed, &op->status.received)) {
+    if (!consistency_is_possible(&read->plan, alive, &op->status.needed, &op->status.received) ||
+        expiry_is_unknown(core, op, level)) {
         core->counters.unavailable++;
         sm_move(&read->state, moves, READ_DONE);
         op->status.error = ERR_UNAVAILABLE;

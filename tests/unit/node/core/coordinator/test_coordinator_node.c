@@ -87,6 +87,31 @@ static void the_confirmed_time_runs_on_while_a_clock_that_was_set_is_not_confirm
     assert_int_equal(n1()->unix_ms, stage_unix_ms(world.stage));
 }
 
+static void only_replica(struct topology_node_spec *nodes, struct topology_factor_spec *factor)
+{
+    (void)nodes;
+    factor->factor = 1;
+}
+
+static void a_node_that_has_started_alone_reads_only_at_one(void **state)
+{
+    (void)state;
+    world.shape = only_replica;
+    world_begin();
+    stage_node_dies(world.stage, N2);
+    stage_node_dies(world.stage, N3);
+    unsigned number = 0;
+    while (error_of(ask(N1, inbox_of((const char *)text_kept("u%u", number).data))) != COLUMBA_OK) {
+        assert_true(++number < 100);
+    }
+    const struct message own = inbox_of((const char *)text_kept("u%u", number).data);
+    stage_tell(world.stage, N1,
+               &(struct event){.type = EVENT_CLOCK,
+                               .clock_judged = {.is_trusted = true, .lacks_majority = true}});
+    assert_answered(ERR_UNAVAILABLE, N1, own);
+    assert_int_equal(error_of(ask(N1, at_level(CONSISTENCY_ONE, own))), COLUMBA_OK);
+}
+
 /* Its clock may be days ahead, and it may hear no peer for hours. */
 static void nothing_ages_by_a_clock_that_no_majority_has_confirmed(void **state)
 {
@@ -608,6 +633,7 @@ int test_coordinator_node(void)
         WORLD_TEST(the_time_is_not_known_behind_one_that_the_clock_has_stood_by),
         WORLD_TEST(the_time_is_known_once_the_others_agree_with_it),
         WORLD_TEST(the_confirmed_time_runs_on_while_a_clock_that_was_set_is_not_confirmed),
+        WORLD_TEST(a_node_that_has_started_alone_reads_only_at_one),
         WORLD_TEST(nothing_ages_by_a_clock_that_no_majority_has_confirmed),
         WORLD_TEST(the_time_is_not_known_after_a_start_with_clocks_that_were_set_back),
         WORLD_TEST(stamps_come_back_with_a_clock_that_is_put_right),
