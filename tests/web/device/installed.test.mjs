@@ -26,6 +26,7 @@ fs.writeFileSync("index.html", '<!doctype html><script type="module" src="/secre
 async function saveExample(run) {
   const [ada, ben] = ["ada", "ben"].map((user) => `${user}-${run}-${process.pid}`);
   const values = { COLUMBA_GATEWAY: gateway, ADA: await sign(ada, "web"), BEN: await sign(ben, "web") };
+  if (run === "node") values.PASSPHRASE = "a test"; // a browser makes its own key
   fs.writeFileSync("secret.mjs", example.replace("process.env", JSON.stringify(values)));
   return `${ada}: Psst`;
 }
