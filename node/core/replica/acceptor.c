@@ -107,8 +107,8 @@ static bool is_granted(const struct message_ballot *ballot, const struct message
 
 static void row_ask(struct core *core, struct op *op);
 
-/* A promise that the next one in line would break is not worth a sync. */
-static bool is_outbid(const struct judging *judging)
+/* A promise that the next one in line would break is not worth a sync. The vote then names that. */
+static bool is_outbid(struct judging *judging)
 {
     if (judging->ballot.step != BALLOT_PREPARE) {
         return false;
@@ -119,6 +119,7 @@ static bool is_outbid(const struct judging *judging)
         const struct judging *later = claim->op->request;
         if (claim->next == row_ask && later->ballot.step == BALLOT_PREPARE &&
             later->ballot.number > judging->ballot.number) {
+            judging->vote.promised = later->ballot.number;
             return true;
         }
     }

@@ -278,12 +278,14 @@ static void round_pause(struct core *core, struct round *round)
     op_deadline_set(core, round->op, DEADLINE_PAUSE, pause_over);
 }
 
-/* Another coordinator has a later ballot. Among many, none finishes unless the others wait. */
+/* Another coordinator has a later ballot. Among many, none finishes unless the others wait. Two
+ * that have chosen the same number must not wait for each other. */
 static void round_yield(struct core *core, struct round *round)
 {
     COLUMBA_ASSERT(round->ballot.step != BALLOT_READ);
     const uint64_t quarter_ms = core->config.write_timeout_ms / 4 + 1;
-    round->yields_until_ms = core->now_ms + quarter_ms + round_random(core, round) % quarter_ms;
+    const uint64_t until_ms = core->now_ms + quarter_ms + round_random(core, round) % quarter_ms;
+    round->yields_until_ms = round->promised > round->ballot.number ? until_ms : 0;
     round_pause(core, round);
 }
 

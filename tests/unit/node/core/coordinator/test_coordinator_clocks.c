@@ -109,7 +109,7 @@ static void members_of_a_clock_that_was_wrong_are_read_anew_for_each_message_and
         done(N1, sending("club", "ann", "hello"));
         counts_reset();
         done(N1, sending("club", "ann", "hello"));
-        done(N1, REQUEST(TYPING, .typing = {CLUB, TEXT("ben")}));
+        done(N1, REQUEST(TYPING, .typing = {.conversation = CLUB, .from = TEXT("ben")}));
         assert_int_equal(world.reads_of[TABLE_CONTACT], 1);       /* whom has the typist blocked? */
         assert_int_equal(world.sent[MESSAGE_READ], is_wrong + 2); /* and the typist's version */
     }

@@ -169,7 +169,7 @@ static void nobody_is_looked_up_of_whom_the_members_at_hand_or_one_replica_say_e
     assert_int_equal(world.sent[MESSAGE_READ], 1 + 5); /* is it there, and was a user erased? */
     counts_reset();
     stage_clocks_jump(world.stage, CALM_MS);
-    done(N1, REQUEST(TYPING, .typing = {CLUB, TEXT("ben")}));
+    done(N1, REQUEST(TYPING, .typing = {.conversation = CLUB, .from = TEXT("ben")}));
     for (unsigned i = 0; i < 5; i++) {
         stage_node_restarts(world.stage, N2);
         done(N2, at_level(CONSISTENCY_ONE, sending("news", name_of(i), "hello")));

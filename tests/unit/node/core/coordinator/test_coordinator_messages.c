@@ -232,7 +232,8 @@ static void nobody_hears_of_a_mark_or_of_typing_that_is_refused_or_in_a_channel(
         ask(N1, marking("ben", &sends[i]));
         ask(N1, REQUEST(MARK_DELIVERED,
                         .mark_delivered = {BEN, &mark, .mark_count = 1, .name = TEXT("ben")}));
-        ask(N1, REQUEST(TYPING, .typing = {mark.conversation, TEXT(i == 1 ? "eve" : "ben")}));
+        ask(N1, REQUEST(TYPING, .typing = {.conversation = mark.conversation,
+                                           .from = TEXT(i == 1 ? "eve" : "ben")}));
         assert_int_equal(counted(N1).signals, i == 2 ? 3 : 0);
         assert_int_equal(world.sent[MESSAGE_TELL], i == 2 ? 2 * 3 : 0);
     }
@@ -614,7 +615,8 @@ static void signals_name_their_user_though_the_members_had_to_be_read(void **sta
                                                    hello.send.message};
     }
     const struct message requests[] = {
-        REQUEST(TYPING, .typing = {CLUB, TEXT("ben")}), marking("ben", &hello),
+        REQUEST(TYPING, .typing = {.conversation = CLUB, .from = TEXT("ben")}),
+        marking("ben", &hello),
         REQUEST(MARK_DELIVERED,
                 .mark_delivered = {BEN, marks, COUNT_OF(marks), .name = TEXT("ben")})};
     done(N1, creating("others", "", "cid"));

@@ -42,8 +42,9 @@ static void mentions_and_signals_reach_just_whom_they_are_for_wherever_he_lives(
         const uint16_t node = (uint16_t)(i % STAGE_NODES);
         stage_wait(world.stage, SECOND);
         done(node, mentioning("club", "u0", name_of(i)));
-        done(node, REQUEST(TYPING, .typing = {CLUB, TEXT(name_of(i))}));
-        done(node, REQUEST(TYPING, .typing = {conversation("alone"), TEXT("u0")}));
+        done(node, REQUEST(TYPING, .typing = {.conversation = CLUB, .from = TEXT(name_of(i))}));
+        done(node, REQUEST(TYPING,
+                           .typing = {.conversation = conversation("alone"), .from = TEXT("u0")}));
         for (unsigned k = 1; k < USERS; k++) {
             const struct message_inbox_row *row = told(N1, inbox_of(name_of(k)))->inbox.rows;
             assert_true(row->unread == i && row->mentions == (k <= i));

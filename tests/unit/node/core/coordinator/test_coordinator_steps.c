@@ -255,7 +255,8 @@ static struct way of_messages(unsigned number)
          "device/w INBOX/a MEMBER/a?"},
         {REQUEST(INBOX_SET, .inbox_set = {BEN, CLUB, .choices = INBOX_CHOICE_PINNED}),
          "conversation/w inbox/w INBOX/a"},
-        {REQUEST(TYPING, .typing = {CLUB, TEXT("ben")}), "conversation/k contact/k+"},
+        {REQUEST(TYPING, .typing = {.conversation = CLUB, .from = TEXT("ben")}),
+         "conversation/k contact/k+"},
         {.steps = NULL}};
     return ways[number];
 }
