@@ -627,7 +627,9 @@ enum columba_error directory_formats_set(struct directory *directory, const stru
     }
     json_decref(error == COLUMBA_OK ? directory->record : changed.record);
     if (error == COLUMBA_OK) {
-        *directory = changed;
+        /* Not the whole struct: worker threads read its paths. */
+        directory->formats = changed.formats;
+        directory->record = changed.record;
     }
     return error;
 }
