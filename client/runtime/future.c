@@ -40,6 +40,7 @@ static void future_reset(struct columba_future *future, struct columba_client *c
     future->session = NULL;
     future->left = NULL;
     future->plain.user = slice_of(NULL, 0);
+    future->digests = NULL;
     future->secret = NULL;
     future->public_key = NULL;
     future->conversation_name = NULL;

@@ -101,7 +101,9 @@ static void assert_opens(const struct row *row, uint16_t origin, uint16_t active
          .created_ms = CREATED_MS,
          .reused_ms = REUSED_MS,
          .reclaimed_ms = RECLAIMED_MS}};
-    struct topology topology = {.keyspaces = keyspaces, .keyspace_count = KEYSPACES};
+    struct topology_node self = {.host_id = {{1}}};
+    struct topology topology = {
+        .nodes = &self, .node_count = 1, .keyspaces = keyspaces, .keyspace_count = KEYSPACES};
     struct log log = {.level = LOG_ERROR, .write = line_drop};
     struct channel channel = {.other = certificate_of(row)};
     const struct stream stream = {.channel = &channel};
