@@ -521,8 +521,7 @@ static void stale_returned(struct device *device)
     }
 }
 
-/* What an old copy takes for its removal may be the device itself, that has taken its place anew.
- */
+/* A restored copy can mistake the device's own rejoin for its removal. */
 static void stale_entered(struct device *device)
 {
     if (group_is_ours(device)) {

@@ -10,6 +10,7 @@
  */
 #include <sodium.h>
 
+#include "base/hlc.h"
 #include "client/runtime/library.h"
 #include "client/secure/device.h"
 #include "client/secure/messages/envelope.h"
@@ -307,7 +308,7 @@ static uint64_t written_ms(const struct columba_row *row, const char *column)
 {
     for (size_t i = 0; i < row->column_count; i++) {
         if (strcmp(row->columns[i].name, column) == 0) {
-            return row->columns[i].stamp >> 16;
+            return hlc_unix_ms(row->columns[i].stamp);
         }
     }
     return UINT64_MAX;
