@@ -1,6 +1,7 @@
 /* The hooks of struct text_guard through which a client's calls reach encrypted titles. */
 #include "base/details.h"
 #include "base/name.h"
+#include "client/secure/copy.h"
 #include "client/secure/groups/title.h"
 #include "client/secure/job.h"
 
