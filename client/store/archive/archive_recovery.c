@@ -115,9 +115,11 @@ static void page_note(struct archive *archive, const struct message_history *pag
     round->is_undecided = page->more && !round->has_more;
     round->read.before = page->next;
     if (!page->more) {
-        database_do(
-            &archive->store->database, "UPDATE conversation SET gathered_ms = ?2 WHERE id = ?1",
-            VALUES(of_id(&round->read.conversation), of_number(round->begun_ms - OVERLAP_MS)));
+        /* Without a session, only reading all again finds what is deleted after this round. */
+        const uint64_t gathered_ms = round->has_session ? round->begun_ms - OVERLAP_MS : 1;
+        database_do(&archive->store->database,
+                    "UPDATE conversation SET gathered_ms = ?2 WHERE id = ?1",
+                    VALUES(of_id(&round->read.conversation), of_number(gathered_ms)));
     }
 }
 
@@ -631,6 +633,7 @@ static void round_begin(struct archive *archive, enum round_kind kind)
     struct recovery_round *round = &archive->run.round;
     round->kind = kind;
     round->begun_ms = client_unix_ms(archive->store->client->core);
+    round->has_session = archive->store->follower.cursor_bytes > 0;
     round->row.kind = ESCROW_SNAPSHOT;
     round->box = mls_buffer_of(memory_system());
     round->packages = mls_buffer_of(memory_system());

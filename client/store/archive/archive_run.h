@@ -42,6 +42,7 @@ struct recovery_round {
     struct mls_buffer packages;
     uint64_t conversation; /* by its number in the store */
     uint64_t begun_ms;
+    bool has_session; /* when it began: the store hears of every deletion from then on */
     struct message_history_read read;
     bool has_more;        /* of that conversation's history */
     bool is_encrypted;    /* there is a sign that it is */
