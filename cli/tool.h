@@ -38,6 +38,7 @@ struct tool_manual {
 struct tool_secret {
     char *key_file;
     char *passphrase_file;
+    int allows_plain_files;
     const uint8_t *key;     /* NULL, or `bytes` */
     const char *passphrase; /* NULL, or `text` */
     uint8_t bytes[COLUMBA_KEY_BYTES];

@@ -306,6 +306,7 @@ static bool variables_check(struct tool *tool)
         {"COLUMBA_DEVICE_SECRET", NULL},
         {"COLUMBA_STORE_KEY_FILE", NULL},
         {"COLUMBA_PASSPHRASE_FILE", NULL},
+        {"COLUMBA_PLAIN_FILES", NULL},
         {"COLUMBA_ENDPOINT_AUTHORIZATION", NULL},
     };
     for (size_t i = 0; i < sizeof(variables) / sizeof(variables[0]); i++) {

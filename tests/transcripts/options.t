@@ -52,6 +52,8 @@ The help lists each command with what it does, and then the options of all.
                               (default: $COLUMBA_STORE_KEY_FILE)
     --passphrase-file FILE    file with their passphrase instead (default:
                               $COLUMBA_PASSPHRASE_FILE, or prompt)
+    --plain-files             create them unencrypted (default: if
+                              $COLUMBA_PLAIN_FILES is 1)
   
   Examples:
     columba listen bob --device laptop

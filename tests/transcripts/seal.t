@@ -5,7 +5,16 @@
   $ printf 'thirty-two bytes, one of them \0.' >raw; od -An -v -tx1 raw >hex; printf '%064d\t\r\n' 7 >other
   $ here seal ann --new-store-key-file raw; test ! -e share
   ! columba: this device of ann has no files yet: pass --store-key-file or --passphrase-file when they are created to encrypt them
-  $ quietly columba secure refused ann; quietly columba archive create ann
+
+A new device needs a secret, or the word that it has none. Its files then open without that word.
+
+  $ unset COLUMBA_PLAIN_FILES
+  $ for words in 'secure refused' 'archive create' 'sync --secure'; do here $words ann </dev/null; done; find share -type f
+  ! columba: a new device needs a secret for its files: pass --store-key-file FILE or --passphrase-file FILE, or --plain-files to leave them unencrypted
+  ! columba: a new device needs a secret for its files: pass --store-key-file FILE or --passphrase-file FILE, or --plain-files to leave them unencrypted
+  ! columba: a new device needs a secret for its files: pass --store-key-file FILE or --passphrase-file FILE, or --plain-files to leave them unencrypted
+  $ quietly columba secure refused ann --plain-files; quietly columba archive create ann --plain-files
+  $ quietly columba secure refused ann; export COLUMBA_PLAIN_FILES=1
   $ here seal ann </dev/null
   ! columba: the new key is missing: pass --new-store-key-file FILE or --new-passphrase-file FILE
   [2]

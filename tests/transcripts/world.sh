@@ -4,6 +4,7 @@
 # shellcheck shell=bash
 
 export HOME=$PWD XDG_STATE_HOME=$PWD/state XDG_DATA_HOME=$PWD/share LC_ALL=C.UTF-8
+export COLUMBA_PLAIN_FILES=1
 # Node I is at $net.I, on the usual port: addresses that no other test has, all of one length.
 net=127.$((100 + RANDOM % 150)).$((100 + RANDOM % 150))
 node_pids=()

@@ -111,6 +111,7 @@ void inside_begin(uint16_t port)
     setenv("COLUMBA_CONTACT", contact, 1);
     setenv("XDG_DATA_HOME", folder, 1);
     setenv("HOME", folder, 1);
+    setenv("COLUMBA_PLAIN_FILES", "1", 1);
     inside.input = "";
     inside.is_terminal = false;
     inside.is_output_piped = false;

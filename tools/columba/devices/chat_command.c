@@ -241,7 +241,8 @@ static bool keys_open(struct tool *tool, struct chat *chat, const struct chat_op
 static bool chat_open(struct tool *tool, struct chat *chat, const struct chat_options *options)
 {
     struct columba_error_info error;
-    if (!store_secret_read(tool) || (!options->is_plain && !keys_open(tool, chat, options))) {
+    if (!store_secret_read(tool) || !(options->is_plain ? store_secret_require(tool, options->path)
+                                                        : keys_open(tool, chat, options))) {
         return false;
     }
     const struct columba_store_new open = {.size = sizeof(open),
@@ -326,6 +327,7 @@ enum tool_exit chat_command(struct tool *tool, int argc, const char **argv)
          "leave the mouse to the terminal, for selecting text", NULL},
         STORE_KEY_OPTION(tool),
         PASSPHRASE_OPTION(tool),
+        PLAIN_FILES_OPTION(tool),
         POPT_TABLEEND,
     };
     if (tool_parse(tool, argc, argv, table, 1, 1, &result) && tool_connect(tool, &result)) {

@@ -491,6 +491,7 @@ static enum tool_exit session_command(struct tool *tool, int argc, const char **
         {"keys", 0, POPT_ARG_STRING, &listener.keys, 0, "the device's key file", "FILE"},
         STORE_KEY_OPTION(tool),
         PASSPHRASE_OPTION(tool),
+        PLAIN_FILES_OPTION(tool),
         POPT_TABLEEND,
     };
     if (tool_parse(tool, argc, argv, table, 1, 1, &result) && tool_connect(tool, &result) &&

@@ -4,6 +4,7 @@
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 /* Into secret->text. False: said. */
@@ -83,6 +84,22 @@ bool secret_ask(struct tool_secret *secret, const char *prompt)
     return secret->passphrase != NULL;
 }
 
+bool secret_ask_new(struct tool *tool, struct tool_secret *secret, const char *missing)
+{
+    struct tool_secret again = {.key = NULL};
+    if (!secret_ask(secret, "New passphrase: ")) {
+        tool_say(tool, "%s", missing);
+        return false;
+    }
+    bool is_same =
+        secret_ask(&again, "Repeat the passphrase: ") && strcmp(again.text, secret->text) == 0;
+    tool_secret_clear(&again);
+    if (!is_same) {
+        tool_say(tool, "the passphrases differ: nothing was changed");
+    }
+    return is_same;
+}
+
 /* False: no memory. */
 static bool variable_copy(const char *name, char **out_value)
 {
@@ -100,6 +117,20 @@ bool store_secret_read(struct tool *tool)
         return false;
     }
     return secret->key || secret->passphrase || secret_read(tool, secret); /* a pipe is read once */
+}
+
+bool store_secret_require(struct tool *tool, const char *path)
+{
+    struct tool_secret *secret = &tool->secret;
+    const char *variable = getenv("COLUMBA_PLAIN_FILES");
+    struct stat file;
+    if (secret->key || secret->passphrase || secret->allows_plain_files ||
+        (variable && strcmp(variable, "1") == 0) || (stat(path, &file) == 0 && file.st_size > 0)) {
+        return true;
+    }
+    return secret_ask_new(tool, secret,
+                          "a new device needs a secret for its files: pass --store-key-file FILE "
+                          "or --passphrase-file FILE, or --plain-files to leave them unencrypted");
 }
 
 bool store_secret_ask(struct tool *tool, const struct columba_error_info *error)

@@ -226,6 +226,7 @@ enum tool_exit archive_command(struct tool *tool, int argc, const char **argv)
          "FILE"},
         STORE_KEY_OPTION(tool),
         PASSPHRASE_OPTION(tool),
+        PLAIN_FILES_OPTION(tool),
         POPT_TABLEEND,
     };
     enum tool_exit result;

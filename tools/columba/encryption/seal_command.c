@@ -67,23 +67,12 @@ static bool files_find(struct tool *tool, struct sealing *sealing)
 
 static bool new_secret_get(struct tool *tool, struct tool_secret *secret)
 {
-    struct tool_secret again = {.key = NULL};
     if (secret->key_file || secret->passphrase_file) {
         return secret_read(tool, secret);
     }
-    if (!secret_ask(secret, "New passphrase: ")) {
-        tool_say(
-            tool,
-            "the new key is missing: pass --new-store-key-file FILE or --new-passphrase-file FILE");
-        return false;
-    }
-    bool is_same =
-        secret_ask(&again, "Repeat the passphrase: ") && strcmp(again.text, secret->text) == 0;
-    tool_secret_clear(&again);
-    if (!is_same) {
-        tool_say(tool, "the passphrases differ: nothing was changed");
-    }
-    return is_same;
+    return secret_ask_new(
+        tool, secret,
+        "the new key is missing: pass --new-store-key-file FILE or --new-passphrase-file FILE");
 }
 
 /* A secret may be in the environment before any file has it. That is said: a file that was sealed

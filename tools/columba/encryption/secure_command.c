@@ -388,6 +388,7 @@ enum tool_exit secure_command(struct tool *tool, int argc, const char **argv)
          "keep encrypted attachments in this folder instead of on the nodes", "DIRECTORY"},
         STORE_KEY_OPTION(tool),
         PASSPHRASE_OPTION(tool),
+        PLAIN_FILES_OPTION(tool),
         {"endpoint", 0, POPT_ARG_STRING, &options.place.endpoint, 0,
          "keep encrypted attachments on this HTTP server, which is sent "
          "$COLUMBA_ENDPOINT_AUTHORIZATION",

@@ -60,13 +60,17 @@ struct columba_secure *command_secure(struct tool *tool, const char *user, const
                                       .user = user,
                                       .device = name,
                                       .flags = COLUMBA_SECURE_PLAIN_FILE};
-    struct columba_secure *secure;
-    do {
+    struct columba_secure *secure = NULL;
+    const bool may_open = store_secret_require(tool, open.path);
+    while (may_open && !secure) {
         open.store_key = tool->secret.key;
         open.passphrase = tool->secret.passphrase;
         secure = columba_secure_open(tool->client, &open, &error);
-    } while (!secure && store_secret_ask(tool, &error));
-    if (!secure) {
+        if (!secure && !store_secret_ask(tool, &error)) {
+            break;
+        }
+    }
+    if (may_open && !secure) {
         tool_say_error(tool, "opening this device's keys", &error);
         if (error.code == COLUMBA_ERROR_IN_USE) {
             tool_say(tool, "quit the program that is using this device (perhaps a chat), or give "
