@@ -25,7 +25,6 @@ struct sequence {
     bool handles_failure; /* `next` runs even if the request has failed */
     bool signs_out;
     const char *device;
-    uint32_t ended_count; /* of sessions; the nodes could name devices for ever */
 };
 
 static void sequence_leave(struct columba_future *future)
@@ -223,37 +222,15 @@ struct columba_future *columba_app_back_up(struct columba_app *app)
     return call_end(future);
 }
 
-static void sessions_list(struct sequence *sequence, const struct columba_future *last);
-
-/* A lost device that kept its session could reset the user's devices in turn. */
-static void sessions_told(struct sequence *sequence, const struct columba_future *last)
-{
-    const struct columba_app_parts *parts = &sequence->app->parts;
-    const struct columba_device_list *list = columba_future_devices(last);
-    for (size_t i = 0; i < list->count; i++) {
-        const char *name = list->devices[i].name;
-        if (strcmp(name, parts->device) != 0 && sequence->ended_count++ < COLUMBA_PAGE_MAX_ROWS) {
-            sequence_await(sequence,
-                           columba_device_unlink(parts->client, parts->user, name, nullptr),
-                           sessions_list);
-            return;
-        }
-    }
-    sequence_await(sequence, columba_secure_reset(parts->keys, nullptr), sequence_finish);
-}
-
-static void sessions_list(struct sequence *sequence, const struct columba_future *last)
-{
-    const struct columba_app_parts *parts = &sequence->app->parts;
-    (void)last;
-    sequence_await(sequence, columba_devices(parts->client, parts->user, nullptr), sessions_told);
-}
-
 /* The reset comes last, so that a call which is repeated after a failure still does all. */
 static void standing_told(struct sequence *sequence, const struct columba_future *last)
 {
-    (columba_future_secure_person(last)->is_linked ? sequence_finish : sessions_list)(sequence,
-                                                                                      last);
+    if (columba_future_secure_person(last)->is_linked) {
+        sequence_finish(sequence, last);
+    } else {
+        sequence_await(sequence, columba_secure_reset(sequence->app->parts.keys, nullptr),
+                       sequence_finish);
+    }
 }
 
 /* Only a key that has proved right may remove the user's other devices. */

@@ -1,4 +1,5 @@
 /* columba_typing, _presence, _devices, _device_unlink: who is there, and with what. */
+#include "client/calls/call_device.h"
 #include "client/calls/mail_signal.h"
 #include "client/runtime/library.h"
 
@@ -117,17 +118,30 @@ static void devices_done(struct part *part, const struct message *answer)
     }
 }
 
-struct columba_future *columba_devices(struct columba_client *client, const char *user,
-                                       const struct columba_call *call)
+static struct columba_future *devices_ask(struct columba_client *client, const char *user,
+                                          struct id caller, const struct columba_call *call)
 {
     struct columba_future *future = call_begin(client, call, devices_done);
     struct id id;
     struct message *message = call_is_begun(future) ? user_ask(future, user, &id) : NULL;
     if (message != NULL) {
-        *message = (struct message){.type = MESSAGE_DEVICES_READ, .devices_read = {.user = id}};
+        *message = (struct message){.type = MESSAGE_DEVICES_READ,
+                                    .devices_read = {.user = id, .caller = caller}};
         user_submit(future, &id);
     }
     return call_end(future);
+}
+
+struct columba_future *columba_devices(struct columba_client *client, const char *user,
+                                       const struct columba_call *call)
+{
+    return devices_ask(client, user, (struct id){{0}}, call);
+}
+
+struct columba_future *call_device_check(struct columba_client *client, const char *user,
+                                         const char *device)
+{
+    return devices_ask(client, user, id_of_name(ID_DEVICE, slice_of_text(device)), NULL);
 }
 
 struct columba_future *columba_device_unlink(struct columba_client *client, const char *user,

@@ -421,6 +421,7 @@ COLUMBA_API const struct columba_secure_notice *columba_secure_next_notice(
 
 /* All other devices of the user are lost, or one was stolen that others still believe: this one
  * begins anew as the first, all others are out, and everybody who talks with the user is told.
+ * It first ends the session of every other device, as columba_device_unlink does.
  * Once it is done, whoever sends next in a conversation puts them out before;
  * docs/how-to/encryption.md says what can delay that. Where it fails, call it again. NOT_ALLOWED:
  * somebody has done so with a newer identity than this device has. Where the cluster has no keys

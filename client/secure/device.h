@@ -541,6 +541,7 @@ bool people_include_us(const struct device *device, const struct roster *roster)
 void people_link(struct device *device);
 void people_unlink(struct device *device);
 /* … none: all others are lost … */
+void people_reset_check(struct device *device); /* fails as a reset would, and changes nothing */
 void people_reset(struct device *device);
 void people_unlink_all(struct device *device);
 /* … or of a user: to tell of, or whose `digits` were compared, or count no more (NULL). */

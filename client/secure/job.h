@@ -68,6 +68,8 @@ struct job {
     bool is_begun;
     const char *linked;   /* the device with which a link shares the archive; NULL: none */
     bool ends_session;    /* of the device that is unlinked */
+    task_step replace;    /* the user's device list, once the other devices' sessions have ended */
+    uint32_t ended_count; /* of those sessions */
     uint32_t moves;       /* of a late message */
     uint64_t moved_to_ms; /* from the last TOO_LATE */
     struct arena arena;

@@ -462,6 +462,25 @@ void people_reset(struct device *device)
     own_ask(device, reset_told);
 }
 
+static void reset_check_told(struct device *device, const struct answer *answer)
+{
+    struct known known;
+    if (!shown_take(device, device->user, answer) ||
+        !known_read(device, slice_of_text(device->user), &known)) {
+        return;
+    }
+    ground_clear(device, &known.roster);
+    const struct slice name = slice_of_text(device->name);
+    if (act_append(device, &known.roster, ROSTER_BEGIN, name, own_key(device)).size > 0) {
+        task_finish(device);
+    }
+}
+
+void people_reset_check(struct device *device)
+{
+    own_ask(device, reset_check_told);
+}
+
 /* A beginning needs no linked device, only the user's identity. This device makes one and removes
  * itself in the same change, so no sender ever sees it listed. */
 static void emptying_told(struct device *device, const struct answer *answer)

@@ -1,6 +1,7 @@
 /* Whose device is whose: the calls of columba_secure.h about users. */
 #include <stdio.h>
 
+#include "client/calls/call_device.h"
 #include "client/secure/job.h"
 #include "client/secure/refusal.h"
 
@@ -165,6 +166,20 @@ static void archive_offered(struct columba_future *offer, void *user)
     job_end(job, &error);
 }
 
+/* The question replaces the job's last one. */
+static void job_ask(struct job *job, struct columba_future *question, columba_callback answered)
+{
+    columba_future_destroy(job->asking);
+    job->asking = question;
+    if (question != NULL) {
+        columba_future_set_callback(question, answered, job);
+        return;
+    }
+    struct columba_error_info error;
+    error_fill(&error, ERR_NO_MEMORY, "%s", error_text(ERR_NO_MEMORY));
+    job_end(job, &error);
+}
+
 /* NOT_FOUND: it has never had a session, or that was ended before. */
 static void session_ended(struct columba_future *ending, void *user)
 {
@@ -184,15 +199,9 @@ static void session_ended(struct columba_future *ending, void *user)
 static void session_end(struct job *job)
 {
     const struct columba_secure *secure = job->secure;
-    job->asking =
-        columba_device_unlink(secure->client, secure->device->user, job->task.members[0], NULL);
-    if (job->asking != NULL) {
-        columba_future_set_callback(job->asking, session_ended, job);
-        return;
-    }
-    struct columba_error_info error;
-    error_fill(&error, ERR_NO_MEMORY, "%s", error_text(ERR_NO_MEMORY));
-    job_end(job, &error);
+    job_ask(job,
+            columba_device_unlink(secure->client, secure->device->user, job->task.members[0], NULL),
+            session_ended);
 }
 
 /* Last, so that the archive has every message that the new device cannot decrypt. */
@@ -361,16 +370,86 @@ struct columba_future *columba_secure_unlink(struct columba_secure *secure, cons
     return list_change(secure, LIST_UNLINK, device, NULL, call);
 }
 
+/* ---- replacing all devices ---- */
+
+static void sessions_listed(struct columba_future *listing, void *user);
+
+/* NOT_FOUND: another device has ended the same session. */
+static void sessions_list(struct columba_future *previous, void *user)
+{
+    struct job *job = user;
+    const struct columba_secure *secure = job->secure;
+    const struct columba_error_info error = previous->error;
+    if (error.code != COLUMBA_ERROR_OK && error.code != COLUMBA_ERROR_NOT_FOUND) {
+        job_end(job, &error);
+        return;
+    }
+    job_ask(job, columba_devices(secure->client, secure->device->user, NULL), sessions_listed);
+}
+
+/* The sessions end first: a lost device that kept its own could reset the list in turn. */
+static void sessions_listed(struct columba_future *listing, void *user)
+{
+    struct job *job = user;
+    const struct columba_secure *secure = job->secure;
+    const struct columba_error_info error = listing->error;
+    const struct columba_device_list *list = columba_future_devices(listing);
+    if (list == NULL) {
+        job_end(job, &error);
+        return;
+    }
+    for (size_t i = 0; i < list->count; i++) {
+        const char *name = list->devices[i].name;
+        /* Dishonest nodes could name devices for ever. */
+        if (strcmp(name, secure->device->name) != 0 && job->ended_count++ < COLUMBA_PAGE_MAX_ROWS) {
+            job_ask(job, columba_device_unlink(secure->client, secure->device->user, name, NULL),
+                    sessions_list);
+            return;
+        }
+    }
+    columba_future_destroy(listing);
+    job->asking = NULL;
+    job->task.begin = job->replace;
+    job->task.done = roster_shrunk;
+    job_begin(job);
+}
+
+/* A removed device keeps its access if it shares its identity. It must not end the sessions of the
+ * devices that remain. */
+static void reset_checked(struct task *task, const struct columba_error_info *error)
+{
+    struct job *job = container_of(task, struct job, task);
+    const struct device *device = job->secure->device;
+    if (error->code != COLUMBA_ERROR_OK) {
+        job_end(job, error);
+        return;
+    }
+    job_ask(job, call_device_check(job->secure->client, device->user, device->name), sessions_list);
+}
+
+static struct columba_future *list_replace(struct columba_secure *secure, task_step replace,
+                                           const struct columba_call *call)
+{
+    struct columba_future *future = call_begin_own(secure == NULL ? NULL : secure->client, call);
+    struct job *job = call_is_begun(future)
+                          ? person_job(secure, future, people_reset_check, reset_checked, "device",
+                                       secure->device->name, NULL)
+                          : NULL;
+    if (job != NULL) {
+        job->replace = replace;
+        job_begin(job);
+    }
+    return call_end(future);
+}
+
 struct columba_future *columba_secure_reset(struct columba_secure *secure,
                                             const struct columba_call *call)
 {
-    const char *own = secure == NULL ? NULL : secure->device->name;
-    return person_call(secure, people_reset, roster_shrunk, "device", own, NULL, call);
+    return list_replace(secure, people_reset, call);
 }
 
 struct columba_future *columba_secure_unlink_all(struct columba_secure *secure,
                                                  const struct columba_call *call)
 {
-    const char *own = secure == NULL ? NULL : secure->device->name;
-    return person_call(secure, people_unlink_all, roster_shrunk, "device", own, NULL, call);
+    return list_replace(secure, people_unlink_all, call);
 }

@@ -123,23 +123,6 @@ bool secure_link_run(struct tool *tool, struct columba_secure *secure)
                         device);
 }
 
-/* NOT_FOUND: it has never had a session, or that was ended before. */
-static bool session_end(struct tool *tool, const char *user, const char *device)
-{
-    struct columba_future *ended = columba_device_unlink(tool->client, user, device, NULL);
-    columba_future_wait(ended);
-    bool is_done = columba_future_code(ended) == COLUMBA_ERROR_NOT_FOUND ||
-                   tool_wait(tool, ended, "ending the session of %s", device);
-    columba_future_destroy(ended);
-    if (!is_done) {
-        tool_say(tool,
-                 "the device can no longer read encrypted messages. To end its session too, run: "
-                 "columba devices %s unlink '%s'",
-                 user, device);
-    }
-    return is_done;
-}
-
 bool secure_unlink_run(struct tool *tool, struct columba_secure *secure)
 {
     const char *device = tool->arguments[2];
@@ -147,20 +130,10 @@ bool secure_unlink_run(struct tool *tool, struct columba_secure *secure)
                         device);
 }
 
-/* The sessions end last, because that can bar the identity in use. */
 bool secure_unlink_all_run(struct tool *tool, struct columba_secure *secure)
 {
-    const char *user = tool->arguments[1];
-    struct columba_future *before;
-    const struct columba_secure_user *person = person_ask(tool, secure, user, &before);
-    bool is_done =
-        person != NULL && changed_wait(tool, secure, columba_secure_unlink_all(secure, NULL),
-                                       "unlinking the devices of", user);
-    for (size_t i = 0; is_done && i < person->device_count; i++) {
-        is_done = session_end(tool, user, person->devices[i].name);
-    }
-    columba_future_destroy(before);
-    return is_done;
+    return changed_wait(tool, secure, columba_secure_unlink_all(secure, NULL),
+                        "unlinking the devices of", tool->arguments[1]);
 }
 
 bool secure_reset_run(struct tool *tool, struct columba_secure *secure)

@@ -370,6 +370,63 @@ static void only_the_right_key_recovers_and_replaces_the_lost_device(void)
     assert_non_null(news_of(&ben, COLUMBA_NEWS_STOPPED));
 }
 
+static void a_reset_stops_the_lost_device(void)
+{
+    chat_begin();
+    phone_close(&ben);
+    phone_open(&tablet);
+    world_call("resetting", columba_secure_reset(parts_of(&tablet)->keys, nullptr));
+    phone_open(&ben);
+    assert_non_null(news_of(&ben, COLUMBA_NEWS_STOPPED));
+    assert_int_equal(code_of(columba_secure_reset(parts_of(&ben)->keys, nullptr)),
+                     COLUMBA_ERROR_UNLINKED);
+    assert_int_equal(columba_app_send_to(ann.app, "ben", "two"), COLUMBA_ERROR_OK);
+    assert_string_equal(text_in(&tablet, COLUMBA_NEWS_MESSAGE), "two");
+}
+
+static struct {
+    struct columba_id ids[100];
+    unsigned count;
+} doomed;
+
+static void doomed_delete(struct columba_future *previous, void *user)
+{
+    columba_future_destroy(previous);
+    if (doomed.count > 0) {
+        const struct columba_message_delete deletion = {
+            .conversation = "direct:ann,ben", .from = "ann", .message = doomed.ids[--doomed.count]};
+        columba_future_set_callback(columba_secure_delete(parts_of(&ann)->keys, &deletion, nullptr),
+                                    doomed_delete, user);
+    }
+}
+
+/* Ann deletes one old message after the other, all through the recovery. */
+static void a_deletion_during_a_recovery_holds(void)
+{
+    char key[COLUMBA_RECOVERY_KEY_TEXT_BYTES];
+    phone_open(&ann);
+    phone_open(&ben);
+    while (doomed.count < sizeof doomed.ids / sizeof doomed.ids[0]) {
+        assert_int_equal(columba_app_send_to(ann.app, "ben", "secret"), COLUMBA_ERROR_OK);
+        doomed.ids[doomed.count++] = news_of(&ben, COLUMBA_NEWS_MESSAGE)->message->id;
+    }
+    world_call("backing up", columba_app_back_up(ben.app));
+    assert_int_equal(columba_archive_key(parts_of(&ben)->store, key), COLUMBA_ERROR_OK);
+    phones_close();
+    world_pass(25 * 60 * MINUTE_MS);
+    phone_open(&ann);
+    phone_start(&tablet);
+    struct columba_future *recovery = columba_app_recover(tablet.app, key);
+    doomed_delete(nullptr, nullptr);
+    world_call("recovering", recovery);
+    world_pass(20 * MINUTE_MS);
+    struct columba_list *found =
+        columba_store_search(parts_of(&tablet)->store, "secret", nullptr, 0);
+    columba_list_update(found, nullptr);
+    assert_int_equal(columba_list_count(found), 0);
+    columba_list_destroy(found);
+}
+
 static void a_linked_device_recovers_without_removing_the_others(void)
 {
     char key[COLUMBA_RECOVERY_KEY_TEXT_BYTES];
@@ -461,6 +518,8 @@ int main(void)
         SCENE(the_first_synced_waits_for_the_history),
         SCENE(a_wrong_code_links_nothing),
         SCENE(only_the_right_key_recovers_and_replaces_the_lost_device),
+        SCENE(a_reset_stops_the_lost_device),
+        SCENE(a_deletion_during_a_recovery_holds),
         SCENE(a_linked_device_recovers_without_removing_the_others),
         SCENE(a_removed_device_stops_and_can_erase_itself),
         SCENE(signing_out_loses_no_queued_message),

@@ -257,6 +257,9 @@ static inline bool group_answer(struct fake_node *whose, const struct message *r
     case MESSAGE_WIDE_READ:
         *answer = group_rows(&request->wide_read);
         return true;
+    case MESSAGE_DEVICES_READ:
+        *answer = (struct message){.type = MESSAGE_DEVICES};
+        return true;
     case MESSAGE_WIDE_CLEAR:
         *answer = group_clear(&request->wide_clear);
         return true;
