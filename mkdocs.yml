@@ -62,10 +62,8 @@ nav:
       - how-to/kubernetes.md
       - how-to/addresses.md
       - how-to/keys.md
-      - how-to/monitor.md
-      - how-to/shell.md
-      - how-to/runbook.md
       - how-to/operate.md
+      - how-to/runbook.md
       - how-to/scale.md
       - how-to/backup.md
       - how-to/recover.md
