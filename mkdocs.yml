@@ -58,7 +58,6 @@ nav:
           - MLS library: reference/library/mls/
   - Operations:
       - how-to/install.md
-      - how-to/deploy.md
       - how-to/kubernetes.md
       - how-to/addresses.md
       - how-to/keys.md
