@@ -70,7 +70,6 @@ nav:
       - how-to/upgrade.md
       - how-to/convert.md
       - how-to/go-public.md
-      - how-to/public-service.md
       - how-to/relay.md
       - Reference:
           - reference/performance.md
@@ -93,7 +92,6 @@ nav:
       - how-to/webhooks.md
       - how-to/send-check.md
       - how-to/web-chat.md
-      - how-to/public-chat.md
       - how-to/*.md
       - Reference:
           - reference/gateway.md

@@ -1,4 +1,4 @@
-"""The backend of docs/how-to/public-chat.md. It keeps all of its state in Columba's rows."""
+"""The backend of docs/how-to/go-public.md. It keeps all of its state in Columba's rows."""
 
 import os
 import re

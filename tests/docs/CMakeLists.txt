@@ -22,8 +22,8 @@ foreach(page IN LISTS pages)
     columba_docs_test(page_${name} ${CMAKE_CURRENT_SOURCE_DIR}/run ${page})
 endforeach()
 set_property(TEST docs_page_relay docs_page_webhooks APPEND PROPERTY FIXTURES_REQUIRED relay)
-set_property(TEST docs_page_public-chat docs_page_send-check APPEND PROPERTY FIXTURES_REQUIRED relay)
-set_property(TEST docs_page_python docs_page_keyspace-data docs_page_public-chat
+set_property(TEST docs_page_go-public docs_page_send-check APPEND PROPERTY FIXTURES_REQUIRED relay)
+set_property(TEST docs_page_python docs_page_keyspace-data docs_page_go-public
     APPEND PROPERTY FIXTURES_REQUIRED python_tools)
 set_property(TEST docs_page_web-chat APPEND PROPERTY FIXTURES_REQUIRED web)
 set_property(TEST docs_page_typescript APPEND PROPERTY FIXTURES_REQUIRED npm_cache)
