@@ -59,7 +59,6 @@ nav:
   - Operations:
       - how-to/install.md
       - how-to/kubernetes.md
-      - how-to/addresses.md
       - how-to/keys.md
       - how-to/operate.md
       - how-to/runbook.md
