@@ -67,7 +67,6 @@ nav:
       - how-to/recover.md
       - how-to/erase.md
       - how-to/upgrade.md
-      - how-to/convert.md
       - how-to/go-public.md
       - how-to/relay.md
       - Reference:
