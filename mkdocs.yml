@@ -79,7 +79,6 @@ nav:
   - Other clients and services:
       - how-to/choose-a-client.md
       - how-to/gateway.md
-      - how-to/login.md
       - how-to/python.md
       - how-to/typescript.md
       - how-to/kotlin.md

@@ -1,4 +1,4 @@
-"""The tokens that identity providers document, with the example values of docs/how-to/login.md."""
+"""The tokens that identity providers document, with the examples of docs/how-to/gateway.md."""
 
 import uuid
 from typing import NamedTuple

@@ -280,7 +280,7 @@ class KeySets(Case):
 
     def test_the_usual_tokens_of_providers(self) -> None:
         """The settings come from the manual, so that it cannot drift."""
-        key, manual = Key("RS256"), (ROOT / "docs/how-to/login.md").read_text()
+        key, manual = Key("RS256"), (ROOT / "docs/how-to/gateway.md").read_text()
         server = self.serve(key.jwk())
         for name, shape in SHAPES.items():
             with self.subTest(name):
