@@ -68,7 +68,6 @@ nav:
       - how-to/erase.md
       - how-to/upgrade.md
       - how-to/go-public.md
-      - how-to/relay.md
       - Reference:
           - reference/performance.md
           - reference/sizing.md
