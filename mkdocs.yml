@@ -86,7 +86,6 @@ nav:
       - how-to/platforms.md
       - how-to/notifications.md
       - how-to/webhooks.md
-      - how-to/send-check.md
       - how-to/web-chat.md
       - how-to/*.md
       - Reference:

@@ -21,8 +21,8 @@ foreach(page IN LISTS pages)
     cmake_path(GET page STEM LAST_ONLY name)
     columba_docs_test(page_${name} ${CMAKE_CURRENT_SOURCE_DIR}/run ${page})
 endforeach()
-set_property(TEST docs_page_notifications docs_page_webhooks APPEND PROPERTY FIXTURES_REQUIRED relay)
-set_property(TEST docs_page_go-public docs_page_send-check APPEND PROPERTY FIXTURES_REQUIRED relay)
+set_property(TEST docs_page_notifications docs_page_webhooks docs_page_go-public
+    APPEND PROPERTY FIXTURES_REQUIRED relay)
 set_property(TEST docs_page_python docs_page_keyspace-data docs_page_go-public
     APPEND PROPERTY FIXTURES_REQUIRED python_tools)
 set_property(TEST docs_page_web-chat APPEND PROPERTY FIXTURES_REQUIRED web)

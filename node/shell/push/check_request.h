@@ -1,4 +1,4 @@
-/* The JSON that send_check_url receives (docs/how-to/send-check.md). */
+/* The JSON that send_check_url receives (docs/how-to/webhooks.md). */
 #ifndef COLUMBA_NODE_SHELL_CHECK_REQUEST_H
 #define COLUMBA_NODE_SHELL_CHECK_REQUEST_H
 
