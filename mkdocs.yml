@@ -38,9 +38,7 @@ nav:
       - how-to/encryption.md
       - how-to/files.md
       - how-to/rows.md
-      - how-to/keyspace-data.md
       - how-to/import-export.md
-      - how-to/migrate-from-cassandra.md
       - Reference:
           - reference/guarantees.md
           - reference/limits.md

@@ -23,7 +23,7 @@ foreach(page IN LISTS pages)
 endforeach()
 set_property(TEST docs_page_notifications docs_page_webhooks docs_page_go-public
     APPEND PROPERTY FIXTURES_REQUIRED relay)
-set_property(TEST docs_page_python docs_page_keyspace-data docs_page_go-public
+set_property(TEST docs_page_python docs_page_import-export docs_page_go-public
     APPEND PROPERTY FIXTURES_REQUIRED python_tools)
 set_property(TEST docs_page_web-chat APPEND PROPERTY FIXTURES_REQUIRED web)
 set_property(TEST docs_page_typescript APPEND PROPERTY FIXTURES_REQUIRED npm_cache)
