@@ -37,6 +37,7 @@ class Device:
 
     def attempt(self, *words: object, keys: bool = True) -> subprocess.CompletedProcess:
         environment = {name: value for name, value in os.environ.items() if name[:8] != "COLUMBA_"}
+        environment["COLUMBA_PLAIN_FILES"] = "1"
         environment["COLUMBA_JWT"] = token(sub=self.user, did="tablet")
         own = ("--device", "tablet", "--keys", self.keys) if keys else ()
         return subprocess.run(

@@ -50,6 +50,7 @@ class Cluster:
                 "COLUMBA_CLUSTER_PORT": str(port),
                 "COLUMBA_CONTACT": self.contacts,
                 "COLUMBA_IDENTITY": str(self.identity_file),
+                "COLUMBA_PLAIN_FILES": "1",
             }
             if not os.environ.get("COLUMBA_CLUSTER_EXTRA"):
                 (self.folder / "extra.yaml").write_text("change_retention: 24h\n")
