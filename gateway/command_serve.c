@@ -369,7 +369,7 @@ enum tool_exit serve_command(struct tool *tool, int argc, const char **argv)
          "URL"},
         {"file-unsent", 0, POPT_ARG_STRING, &options.storage.unsent, 0,
          "remove an upload that is not sent in this time, and may itself take half of it (default "
-         "7200; without this option, encrypted attachments stay)",
+         "7200; without this option, encrypted attachments get a week)",
          "SECONDS"},
         {"file-sweep", 0, POPT_ARG_STRING, &options.storage.sweep, 0,
          "pause between searches for files without a message (default 600; 0: never search)",
