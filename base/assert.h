@@ -9,7 +9,12 @@
 __attribute__((noreturn)) void columba_assert_failed(const char *expression, const char *file,
                                                      int line);
 
+#ifdef __wasm__ /* Browsers download every string, and the place identifies the assertion. */
+#define COLUMBA_ASSERT(expression)                                                                 \
+    ((expression) ? (void)0 : columba_assert_failed("", __FILE__, __LINE__))
+#else
 #define COLUMBA_ASSERT(expression)                                                                 \
     ((expression) ? (void)0 : columba_assert_failed(#expression, __FILE__, __LINE__))
+#endif
 
 #endif
