@@ -8,6 +8,7 @@
 
 #include "base/assert.h"
 #include "client/runtime/host.h"
+#include "client/runtime/sequence.h"
 #include "client/secure/copy.h"
 #include "client/store/internal.h"
 
@@ -184,7 +185,7 @@ void columba_app_close(struct columba_app *app)
     if (app == nullptr) {
         return;
     }
-    sequences_end(app);
+    sequences_cancel(&app->sequences);
     news_end(app);
     columba_store_close(app->parts.store);
     columba_secure_close(app->parts.keys);

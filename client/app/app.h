@@ -51,8 +51,7 @@ bool app_files_describe(const struct columba_app_new *open, struct app_files *ou
 
 /* news.c */
 void news_begin(struct columba_app *app);
-/* news.c and devices.c, before the store closes. */
+/* news.c, before the store closes. */
 void news_end(struct columba_app *app);
-void sequences_end(struct columba_app *app);
 
 #endif

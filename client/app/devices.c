@@ -1,88 +1,37 @@
-/*
- * What a user does with their devices. Each call is a *sequence*: a step makes one request of the
- * lower functions, and names the step that follows if it succeeds.
- */
+/* What a user does with their devices. Each call is a sequence of the lower functions. */
 #include <ctype.h>
 
 #include "base/assert.h"
 #include "client/app/app.h"
+#include "client/runtime/sequence.h"
 #include "client/secure/device_lists/standing.h"
 #include "client/store/archive/archive_run.h"
 
 #define CODE_DIGITS 30U
 
-struct sequence;
-/* `last` is the finished request of the step before. */
-typedef void (*sequence_step)(struct sequence *sequence, const struct columba_future *last);
-
 /* In its future's memory. */
-struct sequence {
-    struct list link;
+struct app_call {
+    struct sequence sequence;
     struct columba_app *app;
-    struct columba_future *future;
-    struct columba_future *request;
-    sequence_step next;
-    bool handles_failure; /* `next` runs even if the request has failed */
     bool signs_out;
     const char *device;
 };
 
-static void sequence_leave(struct columba_future *future)
+static struct app_call *call_of(struct sequence *sequence)
 {
-    struct sequence *sequence = future->state;
-    future->left = nullptr;
-    if (sequence->signs_out) {
-        sequence->app->is_leaving = sequence->app->is_signed_out;
-    }
-    list_remove(&sequence->link);
-    columba_future_destroy(sequence->request);
-    sequence->request = nullptr;
+    return container_of(sequence, struct app_call, sequence);
 }
 
-static void sequence_fail(struct sequence *sequence, const struct columba_error_info *error)
+static const struct columba_app_parts *parts_of(struct sequence *sequence)
 {
-    COLUMBA_ASSERT(error->code != COLUMBA_ERROR_OK);
-    sequence->future->error = *error;
-    future_done(sequence->future);
+    return &call_of(sequence)->app->parts;
 }
 
 static void sequence_finish(struct sequence *sequence, const struct columba_future *last)
 {
     (void)last;
-    sequence->app->is_signed_out |= sequence->signs_out;
+    call_of(sequence)->app->is_signed_out |= call_of(sequence)->signs_out;
     future_done(sequence->future);
-}
-
-static void request_finished(struct columba_future *request, void *user)
-{
-    struct sequence *sequence = user;
-    const enum columba_error_code code = request->error.code;
-    const bool goes_on = code == COLUMBA_ERROR_OK || sequence->handles_failure;
-    COLUMBA_ASSERT(request == sequence->request);
-    sequence->request = nullptr;
-    sequence->handles_failure = false;
-    const bool lacks_session = code == COLUMBA_ERROR_NOT_FOUND && sequence->next == sequence_finish;
-    if (sequence->signs_out && (code == COLUMBA_ERROR_UNLINKED || lacks_session)) {
-        sequence_finish(sequence, request); /* another device has removed this one */
-    } else if (goes_on) {
-        sequence->next(sequence, request);
-    } else {
-        sequence_fail(sequence, &request->error);
-    }
-    columba_future_destroy(request);
-}
-
-static void sequence_await(struct sequence *sequence, struct columba_future *request,
-                           sequence_step next)
-{
-    COLUMBA_ASSERT(sequence->request == nullptr && !sequence->future->is_done);
-    if (request == nullptr) {
-        future_refuse(sequence->future, ERR_NO_MEMORY, "%s", error_text(ERR_NO_MEMORY));
-        return;
-    }
-    sequence->request = request;
-    sequence->next = next;
-    columba_future_set_callback(request, request_finished, sequence);
 }
 
 /* NULL: the future is refused, or there is none. */
@@ -91,30 +40,21 @@ static struct sequence *sequence_begin(struct columba_app *app, struct columba_f
     struct columba_future *future =
         call_begin_own(app == nullptr ? nullptr : app->parts.client, nullptr);
     *out_future = future;
-    struct sequence *sequence =
-        call_is_begun(future) ? call_allocate(future, 1, sizeof(*sequence)) : nullptr;
-    if (sequence != nullptr) {
-        COLUMBA_ASSERT(app != nullptr); /* no call begins without a client */
-        *sequence = (struct sequence){.app = app, .future = future};
-        list_append(&app->sequences, &sequence->link);
-        future->state = sequence;
-        future->left = sequence_leave;
+    struct app_call *call =
+        call_is_begun(future) ? call_allocate(future, 1, sizeof(*call)) : nullptr;
+    if (call == nullptr) {
+        return nullptr;
     }
-    return sequence;
+    COLUMBA_ASSERT(app != nullptr); /* no call begins without a client */
+    *call = (struct app_call){.app = app};
+    sequence_init(&call->sequence, future, &app->sequences);
+    return &call->sequence;
 }
 
-void sequences_end(struct columba_app *app)
-{
-    while (!list_is_empty(&app->sequences)) {
-        const struct sequence *sequence = container_of(app->sequences.next, struct sequence, link);
-        future_refuse(sequence->future, ERR_CANCELLED, "the device was closed");
-    }
-}
-
-static struct columba_archive_status archive_of(const struct sequence *sequence)
+static struct columba_archive_status archive_of(struct sequence *sequence)
 {
     struct columba_archive_status status = {};
-    columba_archive_status_get(sequence->app->parts.store, &status);
+    columba_archive_status_get(parts_of(sequence)->store, &status);
     return status;
 }
 
@@ -123,15 +63,16 @@ static struct columba_archive_status archive_of(const struct sequence *sequence)
 static void history_share(struct sequence *sequence, const struct columba_future *last)
 {
     (void)last;
-    sequence_await(sequence,
-                   columba_archive_share(sequence->app->parts.store, sequence->device, nullptr),
-                   sequence_finish);
+    sequence_await(
+        sequence,
+        columba_archive_share(parts_of(sequence)->store, call_of(sequence)->device, nullptr),
+        sequence_finish);
 }
 
 static void key_discard(struct sequence *sequence, const struct columba_future *last)
 {
     (void)last;
-    sequence_await(sequence, columba_archive_forget_key(sequence->app->parts.store, nullptr),
+    sequence_await(sequence, columba_archive_forget_key(parts_of(sequence)->store, nullptr),
                    history_share);
 }
 
@@ -142,10 +83,10 @@ static void device_linked(struct sequence *sequence, const struct columba_future
     const struct columba_archive_status archive = archive_of(sequence);
     if (archive.has_archive) {
         sequence_finish(sequence, last);
-    } else if (lost_store_had_archive(sequence->app->parts.store)) {
+    } else if (lost_store_had_archive(parts_of(sequence)->store)) {
         sequence_fail(sequence, &archive.error);
     } else {
-        sequence_await(sequence, columba_archive_create(sequence->app->parts.store, nullptr),
+        sequence_await(sequence, columba_archive_create(parts_of(sequence)->store, nullptr),
                        key_discard);
     }
 }
@@ -193,11 +134,12 @@ struct columba_future *columba_app_approve(struct columba_app *app, const char *
                       "give the whole code that the new device shows: its name and thirty digits");
         return call_end(future);
     }
-    sequence->device = call_copy(future, name);
-    if (sequence->device != nullptr) {
-        sequence_await(sequence,
-                       columba_secure_link(app->parts.keys, sequence->device, digits, nullptr),
-                       device_linked);
+    call_of(sequence)->device = call_copy(future, name);
+    if (call_of(sequence)->device != nullptr) {
+        sequence_await(
+            sequence,
+            columba_secure_link(app->parts.keys, call_of(sequence)->device, digits, nullptr),
+            device_linked);
     }
     return call_end(future);
 }
@@ -207,7 +149,7 @@ struct columba_future *columba_app_approve(struct columba_app *app, const char *
 static void history_save(struct sequence *sequence, const struct columba_future *last)
 {
     (void)last;
-    sequence_await(sequence, columba_archive_sync(sequence->app->parts.store, nullptr),
+    sequence_await(sequence, columba_archive_sync(parts_of(sequence)->store, nullptr),
                    sequence_finish);
 }
 
@@ -228,7 +170,7 @@ static void standing_told(struct sequence *sequence, const struct columba_future
     if (columba_future_secure_person(last)->is_linked) {
         sequence_finish(sequence, last);
     } else {
-        sequence_await(sequence, columba_secure_reset(sequence->app->parts.keys, nullptr),
+        sequence_await(sequence, columba_secure_reset(parts_of(sequence)->keys, nullptr),
                        sequence_finish);
     }
 }
@@ -237,7 +179,7 @@ static void standing_told(struct sequence *sequence, const struct columba_future
 static void history_loaded(struct sequence *sequence, const struct columba_future *last)
 {
     (void)last;
-    sequence_await(sequence, columba_secure_person(sequence->app->parts.keys, nullptr, nullptr),
+    sequence_await(sequence, columba_secure_person(parts_of(sequence)->keys, nullptr, nullptr),
                    standing_told);
 }
 
@@ -257,22 +199,42 @@ struct columba_future *columba_app_recover(struct columba_app *app, const char *
 
 /* ---- removing and signing out ---- */
 
+/* Another device has removed this one, which is all that signing out asks for. */
+static bool is_out_already(struct sequence *sequence, const struct columba_future *last)
+{
+    return call_of(sequence)->signs_out && last->error.code == COLUMBA_ERROR_UNLINKED;
+}
+
+static void session_ended(struct sequence *sequence, const struct columba_future *last)
+{
+    const enum columba_error_code code = last->error.code;
+    if (code == COLUMBA_ERROR_OK || is_out_already(sequence, last) ||
+        (call_of(sequence)->signs_out && code == COLUMBA_ERROR_NOT_FOUND)) {
+        sequence_finish(sequence, last);
+    } else {
+        sequence_fail(sequence, &last->error);
+    }
+}
+
 /* A device that was never linked is in no conversation, but the nodes must still bar it. */
 static void keys_unlinked(struct sequence *sequence, const struct columba_future *last)
 {
-    const struct columba_app_parts *parts = &sequence->app->parts;
+    const struct columba_app_parts *parts = parts_of(sequence);
     const enum columba_error_code code = last->error.code;
-    const bool is_self = strcmp(sequence->device, parts->device) == 0;
+    const bool is_self = strcmp(call_of(sequence)->device, parts->device) == 0;
     const bool was_never_linked =
         code == COLUMBA_ERROR_NOT_FOUND || (code == COLUMBA_ERROR_NOT_ALLOWED && is_self);
     /* The nodes would bar the device that has the name. */
     const bool is_namesake = is_self && secure_standing(parts->keys) == STANDING_NAME_TAKEN;
-    if (code == COLUMBA_ERROR_OK || (was_never_linked && is_namesake)) {
+    if (code == COLUMBA_ERROR_OK || is_out_already(sequence, last) ||
+        (was_never_linked && is_namesake)) {
         sequence_finish(sequence, last);
     } else if (was_never_linked) {
-        sequence_await(sequence,
-                       columba_device_unlink(parts->client, parts->user, sequence->device, nullptr),
-                       sequence_finish);
+        sequence->handles_failure = true;
+        sequence_await(
+            sequence,
+            columba_device_unlink(parts->client, parts->user, call_of(sequence)->device, nullptr),
+            session_ended);
     } else {
         sequence_fail(sequence, &last->error);
     }
@@ -282,9 +244,10 @@ static void keys_unlink(struct sequence *sequence, const struct columba_future *
 {
     (void)last;
     sequence->handles_failure = true;
-    sequence_await(sequence,
-                   columba_secure_unlink(sequence->app->parts.keys, sequence->device, nullptr),
-                   keys_unlinked);
+    sequence_await(
+        sequence,
+        columba_secure_unlink(parts_of(sequence)->keys, call_of(sequence)->device, nullptr),
+        keys_unlinked);
 }
 
 struct columba_future *columba_app_remove(struct columba_app *app, const char *device)
@@ -293,12 +256,29 @@ struct columba_future *columba_app_remove(struct columba_app *app, const char *d
     struct sequence *sequence = sequence_begin(app, &future);
     struct slice name;
     if (sequence != nullptr && call_name(future, "device", device, &name)) {
-        sequence->device = call_copy(future, name);
-        if (sequence->device != nullptr) {
+        call_of(sequence)->device = call_copy(future, name);
+        if (call_of(sequence)->device != nullptr) {
             keys_unlink(sequence, nullptr);
         }
     }
     return call_end(future);
+}
+
+static void history_saved(struct sequence *sequence, const struct columba_future *last)
+{
+    if (last->error.code == COLUMBA_ERROR_OK) {
+        keys_unlink(sequence, last);
+    } else if (is_out_already(sequence, last)) {
+        sequence_finish(sequence, last);
+    } else {
+        sequence_fail(sequence, &last->error);
+    }
+}
+
+static void sign_out_ended(struct sequence *sequence)
+{
+    struct columba_app *app = call_of(sequence)->app;
+    app->is_leaving = app->is_signed_out;
 }
 
 struct columba_future *columba_app_sign_out(struct columba_app *app)
@@ -310,8 +290,9 @@ struct columba_future *columba_app_sign_out(struct columba_app *app)
     }
     struct columba_store_status status;
     columba_store_status_get(app->parts.store, &status);
-    sequence->signs_out = app->is_leaving = true;
-    sequence->device = app->parts.device;
+    call_of(sequence)->signs_out = app->is_leaving = true;
+    sequence->ended = sign_out_ended;
+    call_of(sequence)->device = app->parts.device;
     if (status.state == COLUMBA_STORE_STOPPED && status.error.code == COLUMBA_ERROR_UNLINKED) {
         sequence_finish(sequence, nullptr);
     } else if (status.queued > 0) {
@@ -319,7 +300,8 @@ struct columba_future *columba_app_sign_out(struct columba_app *app)
                       "%u messages or changes have not left yet: wait for them, or cancel them",
                       status.queued);
     } else if (status.state != COLUMBA_STORE_NEEDS_LINK && archive_of(sequence).has_archive) {
-        sequence_await(sequence, columba_archive_sync(app->parts.store, nullptr), keys_unlink);
+        sequence->handles_failure = true;
+        sequence_await(sequence, columba_archive_sync(app->parts.store, nullptr), history_saved);
     } else {
         keys_unlink(sequence, nullptr);
     }

@@ -168,6 +168,27 @@ static void resend_approve(struct bridge_call *call, const struct input *input)
     bridge_check(call, columba_store_resend(call->bridge->store, input->user.text));
 }
 
+static void sharing_allow(struct bridge_call *call, const struct input *input)
+{
+    bridge_check(call, columba_store_allow_sharing(call->bridge->store, input->conversation.text,
+                                                   input->allowed.flag, input->text.text));
+}
+
+static void shared_render(struct bridge_call *call, const struct input *input)
+{
+    (void)input;
+    output_number(&call->result, "count", columba_future_shared(call->future));
+}
+
+static void history_share(struct bridge_call *call, const struct input *input)
+{
+    const struct columba_history_share share = {.conversation = input->conversation.text,
+                                                .user = input->user.text,
+                                                .limit = input->limit.u32,
+                                                .text = input->text.text};
+    bridge_await(call, columba_store_share_history(call->bridge->store, &share), shared_render);
+}
+
 static void user_block(struct bridge_call *call, const struct input *input)
 {
     bridge_check(call,
@@ -187,6 +208,8 @@ const struct bridge_method bridge_messages[] = {
     {"clear", "conversation", conversation_clear},
     {"allowPlain", "conversation allowed", plain_allow},
     {"resend", "user", resend_approve},
+    {"allowSharing", "conversation allowed", sharing_allow},
+    {"shareHistory", "conversation user limit", history_share},
     {"block", "user blocked", user_block},
     {"directName", "user", direct_name},
     {.name = NULL},

@@ -238,6 +238,7 @@ void render_conversation(struct output *output, const struct columba_bridge *bri
     output_bool(output, "direct", pair_is_named(slice_of_text(conversation->name)));
     output_bool(output, "encrypted", conversation->is_encrypted);
     render_encryption(output, conversation->details->encryption);
+    output_bool(output, "allowsSharing", conversation->allows_sharing);
     output_bool(output, "archived", conversation->is_archived);
     output_bool(output, "pinned", conversation->is_pinned);
     output_bool(output, "markedUnread", conversation->is_marked_unread);

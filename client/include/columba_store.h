@@ -215,6 +215,8 @@ COLUMBA_API void columba_store_status_get(struct columba_store *store,
                                           struct columba_store_status *out_status);
 /* Of the call before that returned an error: one sentence. Lives until the next call. */
 COLUMBA_API const char *columba_store_error(const struct columba_store *store);
+/* The name of its device, which the store may have chosen itself. "" for NULL. */
+COLUMBA_API const char *columba_store_device(const struct columba_store *store);
 
 typedef void (*columba_store_callback)(struct columba_store *store, void *user);
 
@@ -287,6 +289,35 @@ COLUMBA_API enum columba_error_code columba_store_retry(struct columba_store *st
  * the person first. NOT_FOUND: no device of that user has asked. */
 COLUMBA_API enum columba_error_code columba_store_resend(struct columba_store *store,
                                                          const char *user);
+
+/* --- share: history for a new member ---------------------------------------------------------- */
+
+/* Decides whether the messages that are written in an encrypted conversation from now on can be
+ * shared with later members. It queues `text` (NULL: a sentence in English) as a message, from
+ * which all members' devices adopt the choice. The latest choice holds.
+ * NOT_ALLOWED: this device does not encrypt there. Other errors: as columba_store_send's. */
+COLUMBA_API enum columba_error_code columba_store_allow_sharing(struct columba_store *store,
+                                                                const char *conversation,
+                                                                bool is_allowed, const char *text);
+
+#define COLUMBA_SHARE_MAX_MESSAGES 100000
+
+struct columba_history_share {
+    size_t size; /* 0, or sizeof */
+    const char *conversation;
+    const char *user; /* another member */
+    uint32_t limit;   /* the newest so many shareable messages; 1 to COLUMBA_SHARE_MAX_MESSAGES */
+    const char *text; /* of the message that tells the group; NULL: a sentence in English */
+};
+
+/* Tells the group, and then leaves this store's shareable messages for the user's devices, which
+ * load them by themselves within 30 days. NOT_ALLOWED: the conversation does not allow sharing, or
+ * has COLUMBA_HISTORY_FROM_JOINING; NOT_A_MEMBER; STALE_MEMBERS: the user has no device yet. If it
+ * fails otherwise, repeat it. */
+COLUMBA_API struct columba_future *columba_store_share_history(
+    struct columba_store *store, const struct columba_history_share *share);
+/* How many messages a columba_store_share_history has shared; 0 for any other future. */
+COLUMBA_API uint32_t columba_future_shared(const struct columba_future *future);
 
 /* --- list: what a screen shows ---------------------------------------------------------------- */
 
@@ -376,6 +407,7 @@ struct columba_stored_conversation {
     const char *added_by;                         /* as in columba_inbox_entry */
     enum columba_role role;                       /* the user's; 0: not known */
     const struct columba_stored_details *details; /* never NULL */
+    bool allows_sharing;                          /* columba_store_allow_sharing */
 };
 
 /* A list of the user's conversations, but for message requests, the latest activity first; at most

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "client/include/columba_store.h"
 #include "client/runtime/library.h"
 #include "client/runtime/tracing.h"
 
@@ -271,6 +272,11 @@ static bool has_result(const struct columba_future *future, enum result_kind kin
 uint32_t columba_future_differing(const struct columba_future *future)
 {
     return has_result(future, RESULT_DIFFERING) ? future->result.differing : 0;
+}
+
+uint32_t columba_future_shared(const struct columba_future *future)
+{
+    return has_result(future, RESULT_SHARED) ? future->result.shared : 0;
 }
 
 const struct columba_conversation *columba_future_conversation(const struct columba_future *future)

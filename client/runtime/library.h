@@ -112,6 +112,7 @@ enum result_kind {
     RESULT_INBOX,
     RESULT_JSON,
     RESULT_DIFFERING,
+    RESULT_SHARED,
     RESULT_SESSION,
     RESULT_PRESENCE,
     RESULT_DEVICES,
@@ -191,6 +192,7 @@ struct columba_future {
         struct columba_inbox_page inbox;
         const char *json;
         uint32_t differing;
+        uint32_t shared;
         struct columba_session_page session;
         struct columba_presence presence;
         struct columba_device_list devices;

@@ -8,7 +8,7 @@
  *   queue.c          what the application says of messages to be sent, and of those that were
  *   follower.c       what comes for the user, into the file
  *   undecided.c      messages that came without a body, until they have one
- *   resend/          messages that could not be decrypted, from and for other devices
+ *   resend/          messages that could not be decrypted, and shared history
  *   inbox.c          the user's conversations, as the nodes list them
  *   sender.c         what is queued, out of it
  *   unsent.c         messages that are deleted or edited while they are being sent
@@ -291,6 +291,16 @@ struct columba_store {
         struct id next; /* the conversation at which this pass goes on */
         bool is_woken;  /* another pass follows */
     } backfill;
+    struct recipient { /* resend/sharing.h */
+        struct retry retry;
+        struct loader loader;
+        struct columba_future *asking;
+        struct delivery *delivery; /* NULL: none is under way */
+        uint64_t turn;             /* the bundle that had the last one */
+        bool is_begun;
+        bool is_idle; /* no bundle is open */
+    } recipient;
+    struct list shares; /* the calls of columba_store_share_history in flight */
     struct titles titles;
     struct inbox inbox;
     struct typing typing;
@@ -665,7 +675,7 @@ void conversation_count_to(struct database *database, const struct id *conversat
     " m.conversation = c.id AND m.id > max(c.marker, c.last) AND m.countable = 1"                  \
     " AND m.is_hidden = 0), c.activity, c.muted_until, c.is_archived, c.is_pinned,"                \
     " c.is_marked_unread, c.title, c.other, c.has_left, c.is_request, c.secrecy,"                  \
-    " c.added_by, c.role, c.avatar, c.fields, c.members_version"                                   \
+    " c.added_by, c.role, c.avatar, c.fields, c.members_version, c.sharing"                        \
     " FROM conversation AS c LEFT JOIN message ON message.number = (SELECT number FROM message"    \
     " AS m WHERE m.conversation = c.id AND m.is_hidden = 0 ORDER BY m.id DESC LIMIT 1)"
 /* False: no memory. */

@@ -214,12 +214,17 @@ static const char *const migrations[] = {
            "CREATE TRIGGER wanted_came AFTER INSERT ON wanted" THEN_REDRAWN
            "CREATE TRIGGER wanted_changed AFTER UPDATE OF state ON wanted" THEN_REDRAWN
            "CREATE TRIGGER wanted_gone AFTER DELETE ON message"
-           " BEGIN DELETE FROM wanted WHERE number = old.number; END;"
+           " BEGIN DELETE FROM wanted WHERE number = old.number;"
+           " DELETE FROM bundle WHERE number = old.number; END;"
            /* A member has asked for the text and has no copy, whatever its receipts say. */
            "ALTER TABLE message ADD COLUMN is_owed INTEGER NOT NULL DEFAULT 0;"
            /* resend/resender.c. The key was not a reader of messages up to `held_ms`. */
            "CREATE TABLE approval (key BLOB NOT NULL, user TEXT NOT NULL, held_ms INTEGER NOT NULL,"
            " is_given INTEGER NOT NULL DEFAULT 0, PRIMARY KEY (user, key)) WITHOUT ROWID;"
+           /* resend/sharing.h. `number` is the announcement's. `until_ms` is 0 once it is over. */
+           "ALTER TABLE conversation ADD COLUMN sharing INTEGER NOT NULL DEFAULT 0;"
+           "CREATE TABLE bundle (number INTEGER PRIMARY KEY, part INTEGER NOT NULL DEFAULT 0,"
+           " until_ms INTEGER NOT NULL);"
            "UPDATE conversation SET is_titled = 0",
 };
 

@@ -10,11 +10,13 @@
 #include "client/runtime/device_name.h"
 #include "client/runtime/file_lock.h"
 #include "client/runtime/path.h"
+#include "client/runtime/sequence.h"
 #include "client/secure/device_lists/standing.h"
 #include "client/store/chat/chat.h"
 #include "client/store/chat/reconcile.h"
 #include "client/store/resend/backfill.h"
 #include "client/store/resend/resender.h"
+#include "client/store/resend/sharing.h"
 #include "client/database/beside.h"
 #include "client/store/follower.h"
 #include "client/store/internal.h"
@@ -193,12 +195,15 @@ static void work_begin(struct columba_store *store)
         reconcile_begin(store);
         resender_begin(store);
         backfill_begin(store);
+        recipient_begin(store);
+        list_init(&store->shares);
     }
 }
 
 static void work_end(struct columba_store *store)
 {
     if (!store->is_read_only) {
+        sequences_cancel(&store->shares);
         secure_watch_standing(store->secure, NULL);
         follower_end(store);
         inbox_end(store);
@@ -210,6 +215,7 @@ static void work_end(struct columba_store *store)
         reconcile_end(store);
         resender_end(store);
         backfill_end(store);
+        recipient_end(store);
         titles_end(store);
         scrub_end(&store->scrub);
         trim_end(store);
@@ -494,6 +500,11 @@ void columba_store_status_get(struct columba_store *store, struct columba_store_
 const char *columba_store_error(const struct columba_store *store)
 {
     return store != NULL ? store->error : "the store is NULL";
+}
+
+const char *columba_store_device(const struct columba_store *store)
+{
+    return store != NULL ? store->device : "";
 }
 
 void columba_store_set_callback(struct columba_store *store, columba_store_callback callback,

@@ -124,20 +124,24 @@ static bool message_is_accepted(struct device *device, const struct message_hist
     return task_file_end(device) && is_first_copy;
 }
 
+bool errand_copy_is_proven(struct device *device, const struct message_history_row *copy)
+{
+    return (copy->edited.size == 0 ||
+            text_is_proven(device, TEXT_EDIT, copy->edited, copy->edit_proof)) &&
+           (copy->content.size == 0 || message_is_accepted(device, copy));
+}
+
 /* A removed key could otherwise write under the id of a message that this device lacks. */
 static void sender_looked(struct device *device)
 {
     struct errand *errand = errand_of(device);
-    const struct message_history_row *row = &errand->answer.row;
     struct known known;
     if (!known_read(device, slice_of_text(device_task(device)->from), &known)) {
         return;
     }
     const bool is_good = roster_find_key(&known.roster, slice_of(errand->answer.sender_key,
                                                                  ROSTER_KEY_BYTES)) != nullptr &&
-                         (row->edited.size == 0 ||
-                          text_is_proven(device, TEXT_EDIT, row->edited, row->edit_proof)) &&
-                         (row->content.size == 0 || message_is_accepted(device, row));
+                         errand_copy_is_proven(device, &errand->answer.row);
     if (!device->is_over) {
         errand->result = is_good;
         task_finish(device);

@@ -22,7 +22,8 @@ static bool errand_copy(struct job *job, const struct errand *given, const char 
         return false;
     }
     struct message_history_row *row = &errand->answer.row;
-    struct slice *const parts[] = {&row->content, &row->proof, &row->edited, &row->edit_proof};
+    struct slice *const parts[] = {&row->content, &row->proof, &row->edited, &row->edit_proof,
+                                   &errand->part};
     for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
         parts[i]->data = job_copy(job, *parts[i]);
         if (parts[i]->data == nullptr) {

@@ -14,8 +14,9 @@
 #define SIGNED_MAX_BYTES                                                                           \
     ((size_t)(sizeof(REQUEST_CONTEXT) + VARINT_BYTES + COLUMBA_NAME_MAX_BYTES +                    \
               MAILBOX_KEY_BYTES + REQUEST_MAX_BYTES))
-#define ANSWER_HEAD_BYTES ((size_t)(1 + ROSTER_KEY_BYTES + crypto_box_NONCEBYTES))
+#define BOX_HEAD_BYTES ((size_t)(1 + ROSTER_KEY_BYTES + crypto_box_NONCEBYTES))
 
+static_assert(MAIL_BOX_BYTES == BOX_HEAD_BYTES + crypto_box_MACBYTES);
 static_assert(RESEND_SECRET_BYTES == crypto_box_SECRETKEYBYTES);
 static_assert(RESEND_SECRET_BYTES == crypto_box_PUBLICKEYBYTES);
 
@@ -114,6 +115,76 @@ bool resend_request_read(const struct device *device, const struct mail_place *p
     return crypto_sign_verify_detached(signature.data, text.data, text.size, place->asker) == 0;
 }
 
+/* ---- boxes and copies ---- */
+
+struct slice mail_box_seal(const struct device *device, const uint8_t *recipient,
+                           struct slice plain, struct arena *arena)
+{
+    uint8_t signing[crypto_sign_SECRETKEYBYTES];
+    uint8_t secret[crypto_box_SECRETKEYBYTES];
+    uint8_t *bytes = arena_allocate(arena, MAIL_BOX_BYTES + plain.size);
+    if (bytes == nullptr) {
+        return slice_of(nullptr, 0);
+    }
+    uint8_t *nonce = bytes + 1 + ROSTER_KEY_BYTES;
+    bytes[0] = FORMAT;
+    memcpy(bytes + 1, mls_identity_signature_key(device->identity).data, ROSTER_KEY_BYTES);
+    randombytes_buf(nonce, crypto_box_NONCEBYTES);
+    signing_key_derive(device, signing);
+    crypto_sign_ed25519_sk_to_curve25519(secret, signing);
+    const int result =
+        crypto_box_easy(bytes + BOX_HEAD_BYTES, plain.data, plain.size, nonce, recipient, secret);
+    sodium_memzero(signing, sizeof(signing));
+    sodium_memzero(secret, sizeof(secret));
+    return slice_of(bytes, result == 0 ? MAIL_BOX_BYTES + plain.size : 0);
+}
+
+const uint8_t *mail_box_sender(struct slice box)
+{
+    COLUMBA_ASSERT(box.size > MAIL_BOX_BYTES);
+    return box.data + 1;
+}
+
+enum columba_error mail_box_open(struct slice box, const uint8_t secret[RESEND_SECRET_BYTES],
+                                 struct arena *arena, struct slice *out_plain)
+{
+    uint8_t sender[crypto_box_PUBLICKEYBYTES];
+    if (box.size <= MAIL_BOX_BYTES || box.data[0] != FORMAT ||
+        crypto_sign_ed25519_pk_to_curve25519(sender, mail_box_sender(box)) != 0) {
+        return ERR_WRONG_KEY;
+    }
+    uint8_t *plain = arena_allocate(arena, box.size - MAIL_BOX_BYTES);
+    if (plain == nullptr) {
+        return ERR_NO_MEMORY;
+    }
+    *out_plain = slice_of(plain, box.size - MAIL_BOX_BYTES);
+    return crypto_box_open_easy(plain, box.data + BOX_HEAD_BYTES, box.size - BOX_HEAD_BYTES,
+                                box.data + 1 + ROSTER_KEY_BYTES, sender, secret) == 0
+               ? COLUMBA_OK
+               : ERR_WRONG_KEY;
+}
+
+void mail_copy_write(struct writer *writer, const struct message_history_row *copy)
+{
+    writer_u32(writer, copy->lifetime_s);
+    writer_u64(writer, copy->edit_number);
+    writer_sized(writer, copy->content);
+    writer_sized(writer, copy->proof);
+    writer_sized(writer, copy->edited);
+    writer_sized(writer, copy->edit_proof);
+}
+
+struct message_history_row mail_copy_read(struct reader *reader)
+{
+    struct message_history_row copy = {.lifetime_s = reader_u32(reader)};
+    copy.edit_number = reader_u64(reader);
+    copy.content = reader_sized(reader);
+    copy.proof = reader_sized(reader);
+    copy.edited = reader_sized(reader);
+    copy.edit_proof = reader_sized(reader);
+    return copy;
+}
+
 /* ---- answers ---- */
 
 static size_t plain_max_bytes(const struct message_history_row *row)
@@ -124,77 +195,40 @@ static size_t plain_max_bytes(const struct message_history_row *row)
 
 bool resend_answer_fits(const struct resend_answer *answer)
 {
-    return ANSWER_HEAD_BYTES + crypto_box_MACBYTES + plain_max_bytes(&answer->row) <=
-           COLUMBA_ROW_VALUE_MAX_BYTES;
+    return MAIL_BOX_BYTES + plain_max_bytes(&answer->row) <= COLUMBA_ROW_VALUE_MAX_BYTES;
 }
 
 struct slice resend_answer_write(const struct device *device, const struct resend_request *request,
                                  const struct resend_answer *answer, struct arena *arena)
 {
-    const struct message_history_row *row = &answer->row;
-    const size_t room = plain_max_bytes(row);
+    const size_t room = plain_max_bytes(&answer->row);
     COLUMBA_ASSERT(answer->verdict <= RESEND_TOO_OLD && resend_answer_fits(answer));
     uint8_t *plain = arena_allocate(arena, room);
-    uint8_t *bytes = arena_allocate(arena, ANSWER_HEAD_BYTES + crypto_box_MACBYTES + room);
-    if (plain == nullptr || bytes == nullptr) {
+    if (plain == nullptr) {
         return slice_of(nullptr, 0);
     }
     struct writer writer = writer_of(plain, room);
     writer_u8(&writer, (uint8_t)answer->verdict);
-    writer_u32(&writer, row->lifetime_s);
-    writer_u64(&writer, row->edit_number);
-    writer_sized(&writer, row->content);
-    writer_sized(&writer, row->proof);
-    writer_sized(&writer, row->edited);
-    writer_sized(&writer, row->edit_proof);
+    mail_copy_write(&writer, &answer->row);
     COLUMBA_ASSERT(!writer.failed);
-    const size_t size = writer_done(&writer).size;
-
-    uint8_t signing[crypto_sign_SECRETKEYBYTES];
-    uint8_t secret[crypto_box_SECRETKEYBYTES];
-    uint8_t *nonce = bytes + 1 + ROSTER_KEY_BYTES;
-    bytes[0] = FORMAT;
-    memcpy(bytes + 1, mls_identity_signature_key(device->identity).data, ROSTER_KEY_BYTES);
-    randombytes_buf(nonce, crypto_box_NONCEBYTES);
-    signing_key_derive(device, signing);
-    crypto_sign_ed25519_sk_to_curve25519(secret, signing);
-    const int result =
-        crypto_box_easy(bytes + ANSWER_HEAD_BYTES, plain, size, nonce, request->fresh_key, secret);
-    sodium_memzero(signing, sizeof(signing));
-    sodium_memzero(secret, sizeof(secret));
-    return slice_of(bytes, result == 0 ? ANSWER_HEAD_BYTES + crypto_box_MACBYTES + size : 0);
+    return mail_box_seal(device, request->fresh_key, writer_done(&writer), arena);
 }
 
 enum columba_error resend_answer_read(struct slice value, const uint8_t secret[RESEND_SECRET_BYTES],
                                       struct arena *arena, struct resend_answer *out_answer)
 {
-    uint8_t sender[crypto_box_PUBLICKEYBYTES];
-    if (value.size <= ANSWER_HEAD_BYTES + crypto_box_MACBYTES || value.data[0] != FORMAT ||
-        crypto_sign_ed25519_pk_to_curve25519(sender, value.data + 1) != 0) {
-        return ERR_WRONG_KEY;
+    struct slice plain;
+    const enum columba_error error = mail_box_open(value, secret, arena, &plain);
+    if (error != COLUMBA_OK) {
+        return error;
     }
-    const size_t box_bytes = value.size - ANSWER_HEAD_BYTES;
-    uint8_t *plain = arena_allocate(arena, box_bytes);
-    if (plain == nullptr) {
-        return ERR_NO_MEMORY;
-    }
-    if (crypto_box_open_easy(plain, value.data + ANSWER_HEAD_BYTES, box_bytes,
-                             value.data + 1 + ROSTER_KEY_BYTES, sender, secret) != 0) {
-        return ERR_WRONG_KEY;
-    }
-    struct reader reader = reader_of(slice_of(plain, box_bytes - crypto_box_MACBYTES));
-    struct message_history_row row = {};
+    struct reader reader = reader_of(plain);
     const uint8_t verdict = reader_u8(&reader);
-    row.lifetime_s = reader_u32(&reader);
-    row.edit_number = reader_u64(&reader);
-    row.content = reader_sized(&reader);
-    row.proof = reader_sized(&reader);
-    row.edited = reader_sized(&reader);
-    row.edit_proof = reader_sized(&reader);
+    const struct message_history_row row = mail_copy_read(&reader);
     if (!reader_is_done(&reader) || verdict < RESEND_COPY || verdict > RESEND_TOO_OLD) {
         return ERR_WRONG_KEY;
     }
     *out_answer = (struct resend_answer){.verdict = (enum resend_verdict)verdict, .row = row};
-    memcpy(out_answer->sender_key, value.data + 1, ROSTER_KEY_BYTES);
+    memcpy(out_answer->sender_key, mail_box_sender(value), ROSTER_KEY_BYTES);
     return COLUMBA_OK;
 }

@@ -36,6 +36,22 @@ struct slice opened_content(struct columba_store *store, struct slice content, s
     return slice_of(copy, content.size);
 }
 
+void opened_copy_put(struct columba_store *store, const struct id *conversation,
+                     const struct message_history_row *stored, struct message_history_row copy,
+                     bool obeys_nodes)
+{
+    COLUMBA_ASSERT(!stored->is_deleted && id_equal(&stored->message, &copy.message));
+    copy.pinned_by = stored->pinned_by;
+    copy.reply_count = stored->reply_count;
+    copy.reply_count_is_at_least = stored->reply_count_is_at_least;
+    if (obeys_nodes && stored->lifetime_s > 0 &&
+        (copy.lifetime_s == 0 || stored->lifetime_s < copy.lifetime_s)) {
+        copy.lifetime_s = stored->lifetime_s;
+    }
+    post_put(store, conversation, &copy, ROW_OPENED);
+    opened_changes_release(store, conversation, &copy.message);
+}
+
 /* `here`: the message's row. */
 static void change_merge(struct columba_store *store, const struct wrapped_change *change,
                          uint64_t edit_number, const struct message_history_row *here,

@@ -19,6 +19,12 @@ bool opened_find(struct columba_store *store, const struct id *conversation,
 /* As for a content that a session brings: a user's system message is a text (event.c). */
 struct slice opened_content(struct columba_store *store, struct slice content, struct arena *arena);
 
+/* Stores a verified copy of a message that is `stored`. With `obeys_nodes`, a shorter lifetime of
+ * that row counts. */
+void opened_copy_put(struct columba_store *store, const struct id *conversation,
+                     const struct message_history_row *stored, struct message_history_row copy,
+                     bool obeys_nodes);
+
 /* The change may be wrapped. False: the store lacks its message or the secret, so far. */
 bool opened_change_put(struct columba_store *store, const struct wrapped_change *change,
                        uint64_t edit_number);

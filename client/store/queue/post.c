@@ -4,6 +4,7 @@
 #include "client/secure/attachments/cache.h"
 #include "client/store/chat/chat.h"
 #include "client/store/internal.h"
+#include "client/store/resend/sharing.h"
 #include "client/store/resend/wanted.h"
 #include "client/store/row.h"
 #include "client/store/lists/words.h"
@@ -369,6 +370,7 @@ static void post_insert(struct columba_store *store, const struct id *conversati
                        of_number(row->is_undecided), thread_parent(row, &parent)));
     post.number = (uint64_t)sqlite3_last_insert_rowid(store->database.handle);
     post_classify(&store->database, &post, row);
+    sharing_note(store, &post, row);
     if (form_of(row, is_sealed) == POST_CIPHERTEXT) {
         ciphertext_want(store, &post, row);
     }
@@ -402,6 +404,7 @@ static bool post_update(struct columba_store *store, const struct post *post,
                        of_number(row->is_undecided), thread_parent(row, &parent),
                        of_number(post_is_waiting(&now.id))));
     post_classify(&store->database, &now, row);
+    sharing_note(store, &now, row);
     if (form_of(row, is_sealed) == POST_CIPHERTEXT) {
         ciphertext_want(store, &now, row);
     } else if (store->is_secure) {

@@ -4,6 +4,7 @@
 #include "client/store/chat/chat.h"
 #include "client/store/internal.h"
 #include "client/store/resend/resender.h"
+#include "client/store/resend/sharing.h"
 #include "client/store/names.h"
 #include "client/store/row.h"
 #include "proto/content.h"
@@ -64,6 +65,7 @@ static bool has_room(struct columba_store *store)
 static enum columba_error_code queue_put(struct columba_store *store,
                                          const struct columba_message_send *send,
                                          struct slice content, const uint64_t *parent,
+                                         enum sharing_act act, struct arena *arena,
                                          uint64_t *out_number)
 {
     struct id conversation = id_of_name(ID_CONVERSATION, slice_of_text(send->to));
@@ -77,7 +79,8 @@ static enum columba_error_code queue_put(struct columba_store *store,
         if (send->to_user != NULL) {
             direct_know(&store->database, &conversation, send->to_user);
         }
-        number = post_queue(store, &conversation, content);
+        number = post_queue(store, &conversation,
+                            sharing_mark(store, &conversation, act, content, arena));
         if (parent != NULL) {
             reply_link(store, &conversation, number, *parent);
         }
@@ -92,7 +95,8 @@ static enum columba_error_code queue_put(struct columba_store *store,
 
 static enum columba_error_code message_accept(struct columba_store *store,
                                               const struct columba_message_send *send,
-                                              const uint64_t *parent, uint64_t *out_number)
+                                              const uint64_t *parent, enum sharing_act act,
+                                              uint64_t *out_number)
 {
     enum columba_error_code code;
     struct columba_message_send own;
@@ -120,7 +124,7 @@ static enum columba_error_code message_accept(struct columba_store *store,
         own.to = direct;
     }
     if (!desk->is_done && send_plain(desk, &own, &content)) {
-        code = queue_put(store, &own, content, parent, out_number);
+        code = queue_put(store, &own, content, parent, act, &desk->arena, out_number);
     } else {
         code = call_over(store, (enum columba_error)desk->error.code, desk->error.text);
     }
@@ -136,14 +140,21 @@ enum columba_error_code columba_store_send(struct columba_store *store,
                                            const struct columba_message_send *send,
                                            uint64_t *out_number)
 {
-    return message_accept(store, send, NULL, out_number);
+    return message_accept(store, send, NULL, SHARING_NO_ACT, out_number);
+}
+
+enum columba_error_code queue_sharing_act(struct columba_store *store,
+                                          const struct columba_message_send *send,
+                                          enum sharing_act act, uint64_t *out_number)
+{
+    return message_accept(store, send, NULL, act, out_number);
 }
 
 enum columba_error_code columba_store_reply(struct columba_store *store, uint64_t number,
                                             const struct columba_message_send *send,
                                             uint64_t *out_number)
 {
-    return message_accept(store, send, &number, out_number);
+    return message_accept(store, send, &number, SHARING_NO_ACT, out_number);
 }
 
 /* ---- take back, retry ---- */
@@ -488,6 +499,26 @@ enum columba_error_code columba_store_allow_plain(struct columba_store *store,
     conversation_allow_plain(store, &id, is_allowed);
     const enum columba_error error = database_end(&store->database);
     return call_over(store, error, store->database.text);
+}
+
+enum columba_error_code columba_store_allow_sharing(struct columba_store *store,
+                                                    const char *conversation, bool is_allowed,
+                                                    const char *text)
+{
+    enum columba_error_code code;
+    struct id id;
+    if (!is_writable(store, &code) || !conversation_id(store, conversation, &id, &code)) {
+        return code;
+    }
+    if (text == NULL) {
+        text = is_allowed ? "Messages from now on can be shared with new members."
+                          : "Messages can no longer be shared with new members.";
+    } else if (text[0] == '\0') {
+        return call_over(store, ERR_INVALID, SHARING_EMPTY_TEXT);
+    }
+    const struct columba_message_send send = {
+        .to = conversation, .body = text, .body_bytes = strlen(text)};
+    return queue_sharing_act(store, &send, is_allowed ? SHARING_ALLOW : SHARING_FORBID, NULL);
 }
 
 enum columba_error_code columba_store_acknowledge(struct columba_store *store, uint64_t number)

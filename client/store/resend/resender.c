@@ -8,6 +8,7 @@
 #include "client/secure/job.h"
 #include "client/store/archive/archive_file.h"
 #include "client/store/archive/opened.h"
+#include "client/store/resend/sharing.h"
 #include "client/store/resend/wanted.h"
 #include "client/store/row.h"
 #include "proto/content.h"
@@ -315,13 +316,6 @@ static void answer_apply(struct resender *resender)
                           copy.edit_number);
     } else {
         copy.message = place->message;
-        copy.pinned_by = stored.pinned_by;
-        copy.reply_count = stored.reply_count;
-        copy.reply_count_is_at_least = stored.reply_count_is_at_least;
-        if (secure_allows_moderation(store->secure) && stored.lifetime_s > 0 &&
-            (copy.lifetime_s == 0 || stored.lifetime_s < copy.lifetime_s)) {
-            copy.lifetime_s = stored.lifetime_s;
-        }
         if (!post.is_sealed || !row_is_opened(&stored)) {
             wanted_hasten(&store->database, post.number); /* for an edit that did not fit */
         }
@@ -329,8 +323,8 @@ static void answer_apply(struct resender *resender)
                     "UPDATE message SET incoming = 1 WHERE number = ?1 AND incoming = 0"
                     " AND (SELECT was_unread FROM wanted WHERE number = ?1)",
                     VALUES(of_number(post.number)));
-        post_put(store, &place->conversation, &copy, ROW_OPENED);
-        opened_changes_release(store, &place->conversation, &place->message);
+        opened_copy_put(store, &place->conversation, &stored, copy,
+                        secure_allows_moderation(store->secure));
     }
     conversation_touch(&store->database, &place->conversation);
     store_changed(store);
@@ -427,7 +421,7 @@ static void page_ask(struct resender *resender, const void *cursor, size_t curso
     request_wait(resender, columba_row_scan(store->client, &range, nullptr), page_came);
 }
 
-static bool is_caught_up(const struct columba_store *store)
+bool store_is_caught_up(const struct columba_store *store)
 {
     return store->follower.is_complete && store->reconcile.is_done && !store->is_stopped &&
            secure_standing(store->secure) == STANDING_LINKED;
@@ -437,7 +431,7 @@ static void row_next(struct resender *resender)
 {
     struct resend_round *round = resender->round;
     const struct columba_row_page *page = columba_future_rows(round->page);
-    if (!is_caught_up(resender->retry.store)) {
+    if (!store_is_caught_up(resender->retry.store)) {
         round_fail(resender);
         return;
     }
@@ -547,7 +541,7 @@ static void round_begin(struct retry *retry)
 {
     struct resender *resender = container_of(retry, struct resender, retry);
     struct columba_store *store = retry->store;
-    if (resender->round != nullptr || !is_caught_up(store)) {
+    if (resender->round != nullptr || !store_is_caught_up(store)) {
         return;
     }
     database_begin(&store->database, DATABASE_READ);
@@ -588,6 +582,7 @@ void resender_resume(struct columba_store *store)
     if (resender->is_begun && !resender->is_idle && !backs_off) {
         alarm_set(store->client, &resender->retry.alarm, 0);
     }
+    recipient_resume(store);
 }
 
 /* The inbox and the settings lead to the backfill, and that to requests. */
@@ -597,7 +592,7 @@ bool resender_is_busy(struct columba_store *store)
     if (store->inbox.reading != nullptr || store->titles.reading != nullptr ||
         store->backfill.is_woken || store->backfill.loader.reading != nullptr ||
         !list_is_empty(&store->backfill.retry.alarm.link) || resender->round != nullptr ||
-        (resender->has_mail && !resender->is_idle)) {
+        !store->recipient.is_idle || (resender->has_mail && !resender->is_idle)) {
         return true;
     }
     database_begin(&store->database, DATABASE_READ);

@@ -10,13 +10,16 @@
 
 #include "client/store/internal.h"
 
+/* Whether it is linked, and knows of every deletion. */
+bool store_is_caught_up(const struct columba_store *store);
+
 void resender_begin(struct columba_store *store);
 void resender_end(struct columba_store *store);
 /* There may be work, which begins in a later turn. */
 void resender_wake(struct columba_store *store);
 /* The store may have caught up, so work that waited for that begins. */
 void resender_resume(struct columba_store *store);
-/* Whether it has yet to ask for something, or to read its mailbox. */
+/* Whether it has yet to ask for something, or to read its mailbox or a bundle. */
 bool resender_is_busy(struct columba_store *store);
 /* As resender_wake, and the mailbox may have news. */
 void resender_note_mail(struct columba_store *store);

@@ -10,6 +10,7 @@ list(TRANSFORM wraps PREPEND -Wl,--wrap=)
 columba_unit_test(device_model LIBS libcolumba columba_shell ${wraps} SOURCES ${sources})
 columba_unit_test(outsider LIBS libcolumba columba_shell ${wraps} SOURCES model_device.c ${world})
 columba_unit_test(titles LIBS libcolumba columba_shell ${wraps} SOURCES model_device.c ${world})
+columba_unit_test(share LIBS libcolumba columba_shell ${wraps} SOURCES model_device.c ${world})
 columba_unit_test(app LIBS libcolumba columba_shell ${wraps} SOURCES ${world})
 columba_unit_test(resend LIBS libcolumba columba_shell PkgConfig::SQLITE ${wraps} SOURCES ${world})
 

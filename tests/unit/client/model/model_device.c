@@ -4,6 +4,7 @@
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/sendfile.h>
 #include <sys/stat.h>
 
@@ -81,14 +82,67 @@ struct columba_store_status device_status(const struct device *device)
     return status;
 }
 
-bool device_approve([[maybe_unused]] const struct device *device, [[maybe_unused]] unsigned user)
-{
 #if COLUMBA_VERSION_MAJOR == 0 && COLUMBA_VERSION_MINOR < 7 /* tests/compat/device_model */
+
+bool device_approve(const struct device *, unsigned)
+{
     return false;
-#else
-    return columba_store_resend(device->store, user_names[user]) == COLUMBA_ERROR_OK;
-#endif
 }
+
+bool device_allows_sharing(const struct device *, const char *)
+{
+    return false;
+}
+
+void device_choose_sharing(const struct device *, const char *, bool)
+{
+    story_fail("this library cannot share");
+}
+
+struct columba_future *device_share(const struct device *, const char *, unsigned, uint32_t)
+{
+    story_fail("this library cannot share");
+}
+
+#else
+
+bool device_approve(const struct device *device, unsigned user)
+{
+    return columba_store_resend(device->store, user_names[user]) == COLUMBA_ERROR_OK;
+}
+
+bool device_allows_sharing(const struct device *device, const char *conversation)
+{
+    bool allows = false;
+    struct columba_list *list = columba_store_conversations(device->store, 0);
+    columba_list_update(list, nullptr);
+    for (size_t i = 0; i < columba_list_count(list); i++) {
+        const struct columba_stored_conversation *row = columba_list_conversation(list, i);
+        allows |= row->allows_sharing && strcmp(row->name, conversation) == 0;
+    }
+    columba_list_destroy(list);
+    return allows;
+}
+
+void device_choose_sharing(const struct device *device, const char *conversation, bool is_allowed)
+{
+    if (columba_store_allow_sharing(device->store, conversation, is_allowed, SHARING_TEXT) !=
+        COLUMBA_ERROR_OK) {
+        story_fail("%s cannot choose: %s", device->label, columba_store_error(device->store));
+    }
+}
+
+struct columba_future *device_share(const struct device *device, const char *conversation,
+                                    unsigned user, uint32_t limit)
+{
+    const struct columba_history_share share = {.conversation = conversation,
+                                                .user = user_names[user],
+                                                .limit = limit,
+                                                .text = SHARING_TEXT};
+    return columba_store_share_history(device->store, &share);
+}
+
+#endif
 
 static void file_copy(int from_folder, int to_folder, const char *name)
 {

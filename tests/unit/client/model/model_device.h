@@ -58,6 +58,14 @@ struct columba_store_status device_status(const struct device *device);
 /* Lets the user's new devices have what this one sent. False: none has asked. */
 bool device_approve(const struct device *device, unsigned user);
 
+/* The text of the messages that tell a group of a choice or of a bundle. */
+#define SHARING_TEXT "sharing"
+/* As the device shows it to its user. */
+bool device_allows_sharing(const struct device *device, const char *conversation);
+void device_choose_sharing(const struct device *device, const char *conversation, bool is_allowed);
+struct columba_future *device_share(const struct device *device, const char *conversation,
+                                    unsigned user, uint32_t limit);
+
 /* Of a closed device, as a phone's own backup does. */
 void device_copy_files(const struct device *device);
 void device_restore_files(const struct device *device);

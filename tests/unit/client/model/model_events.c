@@ -479,6 +479,25 @@ static bool event_commits(void)
     return owner != nullptr;
 }
 
+/* The nodes can list anybody, as a backend does. */
+static void group_join(const struct device *owner, struct chat *chat, unsigned user)
+{
+    const bool is_by_nodes = draw(3) == 0;
+    struct columba_members_change change = change_of(owner, chat, user);
+    story_add("%s adds %s to %s", is_by_nodes ? "a backend" : owner->label, user_names[user],
+              chat->name);
+    if (is_by_nodes) {
+        struct columba_client *backend = world_connect(nullptr);
+        change.by = nullptr;
+        world_call("adding", columba_members_add(backend, &change, nullptr));
+        world_disconnect(backend);
+        world_pass(10);
+    } else {
+        members_call("adding", columba_secure_add(owner->secure, &change, nullptr));
+    }
+    chat->is_member[user] = true;
+}
+
 static bool event_join(void)
 {
     struct chat *chat = chat_draw(ANY_USER, true);
@@ -487,11 +506,16 @@ static bool event_join(void)
     if (owner == nullptr || chat->is_member[user]) {
         return false;
     }
-    story_add("%s adds %s to %s", owner->label, user_names[user], chat->name);
-    const struct columba_members_change change = change_of(owner, chat, user);
-    members_call("adding", columba_secure_add(owner->secure, &change, nullptr));
-    chat->is_member[user] = true;
+    group_join(owner, chat, user);
     return true;
+}
+
+static void member_remove(const struct device *by, struct chat *chat, unsigned user)
+{
+    story_add("%s removes %s from %s", by->label, user_names[user], chat->name);
+    const struct columba_members_change change = change_of(by, chat, user);
+    ledger_leave(chat, user);
+    members_call("removing", columba_secure_remove(by->secure, &change, nullptr));
 }
 
 static bool event_leave(void)
@@ -506,10 +530,58 @@ static bool event_leave(void)
         group_leave(device, chat);
         return true;
     }
-    story_add("%s removes %s from %s", device->label, user_names[user], chat->name);
-    const struct columba_members_change change = change_of(device, chat, user);
-    ledger_leave(chat, user);
-    members_call("removing", columba_secure_remove(device->secure, &change, nullptr));
+    member_remove(device, chat, user);
+    return true;
+}
+
+static void sharing_choose(const struct device *device, const struct chat *chat, bool is_allowed)
+{
+    story_add("%s %s sharing in %s", device->label, is_allowed ? "allows" : "forbids", chat->name);
+    device_choose_sharing(device, chat->name, is_allowed);
+    queue_flush(device, chat);
+}
+
+static bool event_choose(void)
+{
+    const struct device *device = device_draw(ANY_USER, DEVICE_ONLINE);
+    const struct chat *chat = device != nullptr ? chat_draw(device->user, true) : nullptr;
+    if (chat != nullptr) {
+        sharing_choose(device, chat, !device_allows_sharing(device, chat->name));
+    }
+    return chat != nullptr;
+}
+
+/* A user misses some messages and joins. Mostly a member then shares, and the messages change
+ * before the user's offline devices load them. */
+static bool event_share(void)
+{
+    struct chat *chat = chat_draw(ANY_USER, true);
+    const struct device *owner = device_draw(chat->owner, DEVICE_ONLINE);
+    const struct device *sharer = device_draw(ANY_USER, DEVICE_ONLINE);
+    const unsigned user = draw(USERS);
+    if (owner == nullptr || !chat->is_member[sharer->user] || user == owner->user ||
+        user == sharer->user) {
+        return false;
+    }
+    if (chat->is_member[user]) {
+        member_remove(owner, chat, user);
+    }
+    note_send(sharer, chat);
+    sharing_choose(sharer, chat, true);
+    for (unsigned count = 1 + draw(3); count > 0; count--) {
+        note_send(draw(2) == 0 ? owner : sharer, chat);
+    }
+    life_goes_on();
+    group_join(owner, chat, user);
+    if (draw(4) == 0 || !device_allows_sharing(sharer, chat->name)) {
+        return true;
+    }
+    story_add("%s shares %s with %s", sharer->label, chat->name, user_names[user]);
+    world_call("sharing", device_share(sharer, chat->name, user, NOTES_MAX));
+    ledger_share(chat, sharer, user);
+    life_goes_on();
+    devices_wake();
+    world_pass(MINUTE_MS);
     return true;
 }
 

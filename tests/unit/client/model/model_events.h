@@ -16,6 +16,8 @@
     X(join, 2)                                                                                     \
     X(leave, 1)                                                                                    \
     X(plain, 1)                                                                                    \
+    X(choose, 1)                                                                                   \
+    X(share, 2)                                                                                    \
     X(late, 1)                                                                                     \
     X(offline, 3)                                                                                  \
     X(online, 2)                                                                                   \

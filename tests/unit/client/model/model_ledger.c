@@ -33,7 +33,7 @@ static void list_read(struct columba_list *list, struct sighting sightings[NOTES
     for (size_t i = 0; i < columba_list_count(list); i++) {
         const struct columba_stored_message *row = columba_list_message(list, i);
         const char *text = row->message.body;
-        if (row->message.body_bytes == 0) {
+        if (row->message.body_bytes == 0 || strcmp(text, SHARING_TEXT) == 0) {
             continue;
         }
         char *rest = nullptr;
@@ -135,6 +135,7 @@ struct note *ledger_send(struct chat *chat, const struct device *author)
     *note = (struct note){.index = ledger.note_count++,
                           .chat = chat,
                           .sender = author->user,
+                          .is_shareable = device_allows_sharing(author, chat->name),
                           .sent_ms = world_now_ms()};
     for (unsigned user = 0; user < USERS; user++) {
         note->users[user].follows = chat->is_member[user];
@@ -151,7 +152,7 @@ void ledger_edit(struct note *note, const struct device *author)
 void ledger_hide(struct note *note, unsigned user)
 {
     debt_cancel(note, user);
-    note->users[user].must_forget = true;
+    note->users[user].must_forget = note->users[user].has_hidden = true;
     note->has_lost_author |= user == note->sender;
 }
 
@@ -175,6 +176,32 @@ void ledger_leave(struct chat *chat, unsigned user)
             note->users[user].follows = false;
             note->has_lost_author |= user == note->sender;
             debt_freeze(note, user);
+        }
+    }
+}
+
+void ledger_share(const struct chat *chat, const struct device *sharer, unsigned user)
+{
+    FOR_EACH_NOTE(note)
+    {
+        struct note_reader *reader = &note->users[user];
+        const uint8_t version =
+            note->chat == chat && note->is_shareable ? sighting_of(note, sharer).version : 0;
+        if (version == 0) {
+            continue;
+        }
+        reader->readable |= (uint16_t)(1U << version);
+        if (version < note->version || note->is_lost || note->is_deleted || reader->has_hidden) {
+            continue;
+        }
+        reader->follows = true;
+        reader->owed = version;
+        FOR_EACH_DEVICE(device)
+        {
+            if (device->user == user && device_is_linked(device)) {
+                note->devices[device->index].owed = version;
+                note->devices[device->index].withheld = 0;
+            }
         }
     }
 }

@@ -3,7 +3,8 @@
  * report what users did, and the ledger never asks a node.
  *
  * A message is owed, in its last edit, to every linked device of those who were members when it was
- * sent. An archive passes that debt on to later devices. A user who was no member may not read it.
+ * sent. An archive passes that debt on to later devices. A user who was no member may not read it,
+ * unless its author saw that sharing was allowed, and a member shares it. Then it is owed too.
  * Only these inherent limits cancel a debt:
  *
  *   1. Without an archive, a new device has no history, and a restored one lacks what it sent.
@@ -40,6 +41,7 @@ struct note {
     unsigned sender;
     uint8_t version;
     bool is_deleted;
+    bool is_shareable;
     bool is_lost; /* by a restore of the cluster, or its deletion is */
     uint64_t sent_ms;
     uint64_t changed_ms;
@@ -51,6 +53,7 @@ struct note {
         bool follows;      /* the user has been a member ever since */
         bool needs_author; /* limit 4 applies */
         bool must_forget;
+        bool has_hidden;
     } users[USERS];
     struct note_holder {
         uint8_t owed;
@@ -87,6 +90,8 @@ void ledger_edit(struct note *note, const struct device *author);
 void ledger_delete(struct note *note);
 void ledger_hide(struct note *note, unsigned user);
 void ledger_leave(struct chat *chat, unsigned user);
+/* The sharer has given the user all that it can share. */
+void ledger_share(const struct chat *chat, const struct device *sharer, unsigned user);
 /* The user's devices may lack the keys of what was written from then until now. */
 void ledger_lose_keys(unsigned user, uint64_t since_ms);
 

@@ -178,6 +178,35 @@ static void ask_for_everything(struct phone *phone)
                         "UPDATE wanted SET state = 0, due_ms = 0, secret = randomblob(32)");
 }
 
+/* Ben changes a text, marks one as shareable, and changes an edit. */
+static void a_sharer_can_forge_nothing(void)
+{
+    phone_open(&ann);
+    phone_open(&ben);
+    phone_open(&cat);
+    group_create(2);
+    say(&ann, "private");
+    assert_int_equal(columba_store_allow_sharing(ann.store, "club", true, "on"), COLUMBA_ERROR_OK);
+    say(&ann, "pay 1111");
+    edit(&ann, say(&ann, "at noon"), "at dusk");
+    say(&ann, "true");
+    member_change("cat", true);
+    store_modify(
+        &ben, "UPDATE message SET row = CAST(replace(replace(row, '1111', '6666'), 'dusk',"
+              " 'dawn') AS BLOB);"
+              "UPDATE message SET row = CAST(substr(row, 1, at - 1) || x'02' || substr(row, at + 1)"
+              " AS BLOB) FROM (SELECT number AS n, instr(row, x'0003616e6e07') AS at FROM message)"
+              " WHERE number = n AND at > 0");
+    assert_string_equal(shown(&ben), "private|on|pay 6666|at dawn|true|");
+    const struct columba_history_share share = {
+        .conversation = "club", .user = "cat", .limit = 10, .text = "here"};
+    struct columba_future *future = columba_store_share_history(ben.store, &share);
+    assert_int_equal(world_await(future)->code, COLUMBA_ERROR_OK);
+    assert_int_equal(columba_future_shared(future), 5);
+    columba_future_destroy(future);
+    assert_string_equal(shown(&cat), "?|on|?|?|true|here|");
+}
+
 static void days_pass(unsigned count)
 {
     phone_close(&ann);
@@ -484,6 +513,7 @@ static void phones_close(void)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        SCENE(a_sharer_can_forge_nothing),
         SCENE(a_reader_gets_the_last_edit_and_no_deleted_text),
         SCENE(a_wrapped_edit_is_sent_again),
         SCENE(the_longest_text_and_its_edit_take_two_answers),
