@@ -15,6 +15,7 @@
 static const char usage[] = "usage: app FOLDER [COMMAND]\n"
                             "  tell USER TEXT    send GROUP TEXT    show CONVERSATION\n"
                             "  group NAME USER   add GROUP USER\n"
+                            "  allow-sharing GROUP                  share GROUP USER\n"
                             "  approve CODE      back-up            recover KEY\n"
                             "  remove DEVICE     sign-out\n";
 
@@ -146,6 +147,12 @@ static bool run(int count, const char *const *words)
         const struct columba_members_change change = {
             .conversation = words[1], .members = &words[2], .member_count = 1};
         await(columba_secure_add(parts->keys, &change, NULL));
+    } else if (count == 2 && strcmp(command, "allow-sharing") == 0) {
+        queued(columba_store_allow_sharing(parts->store, words[1], true, NULL));
+    } else if (count == 3 && strcmp(command, "share") == 0) {
+        const struct columba_history_share share = {
+            .conversation = words[1], .user = words[2], .limit = 500};
+        await(columba_store_share_history(parts->store, &share));
     } else if (count == 2 && strcmp(command, "show") == 0) {
         show(words[1]);
     } else if (count == 2 && strcmp(command, "approve") == 0) {

@@ -22,7 +22,7 @@ BUNDLE = "libcolumba"
 BUNDLED_FOLDERS = ("base", "trust", "proto", "ring", "client", "packaging")
 ROOT = HERE / BUNDLE if (HERE / BUNDLE).is_dir() else HERE.parent.parent
 INCLUDE = ROOT / "client/include"
-HEADERS = ("erase", "files", "gateway", "moderation", "profile", "report", "secure", "store")
+HEADERS = ("app", "erase", "files", "gateway", "moderation", "profile", "report", "secure", "store")
 
 
 def run(*command: str | Path, stdin: str = "") -> str:

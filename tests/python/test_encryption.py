@@ -99,6 +99,23 @@ def test_imports_obey_the_setting(cluster, room, tmp_path):
         assert [message.text for message in copy.history(room)] == ["before"]
 
 
+def test_a_newcomer_gets_shared_messages_and_their_files(device, room, tmp_path):
+    ann, ben, cy = device("ann"), device("ben"), device("cy")
+    ann.create_conversation(room, [ben.user])
+    say(ann, room, "private")
+    ann.allow_sharing(room, True, text="shareable")
+    (tmp_path / "map").write_bytes(b"north")
+    say(ann, room, "the map", media_url=ann.upload(tmp_path / "map", conversation=room))
+    ann.add_members(room, [cy.user])
+    assert ben.share_history(room, cy.user, limit=1, text="for Cy") == 1
+    assert cy.receive(60).text == "for Cy"
+    assert [entry.allows_sharing for entry in cy.inbox()] == [True]
+    shared = next(message for view in cy.watch(room, timeout=60) for message in view.messages
+                  if message.text == "the map")
+    assert (shared.sender, b"".join(cy.download(shared))) == (ann.user, b"north")
+    assert [text for text in texts(cy, room) if text] == ["the map", "for Cy"]
+
+
 def test_plain_needs_the_applications_consent(cluster, device, room):
     ann, ben, bot = device("ann"), device("ben"), device("bot", trust_plain=True)
     ann.create_conversation(room, [ben.user], encryption="plain")

@@ -38,13 +38,9 @@ def test_each_installation_names_itself_and_keeps_that_name(install):
     assert install("ann").name == first.name
 
 
-def test_files_without_a_stored_name_keep_the_former_default(install, tmp_path):
-    name = tmp_path / "ann/name"
-    name.parent.mkdir()
-    name.write_text("python")
-    install("ann").close()
-    name.unlink()
-    assert install("ann").name == "python"
+def test_a_folder_keeps_the_name_that_its_files_have(install):
+    install("ann", name="laptop").close()
+    assert install("ann").name == "laptop"
 
 
 def test_an_unlinked_namesake_costs_the_linked_device_nothing(install, room):

@@ -39,6 +39,7 @@ enum tool_exit fetch_command(struct tool *tool, int argc, const char **argv);
 enum tool_exit search_command(struct tool *tool, int argc, const char **argv);
 enum tool_exit secure_command(struct tool *tool, int argc, const char **argv);
 enum tool_exit archive_command(struct tool *tool, int argc, const char **argv);
+enum tool_exit share_command(struct tool *tool, int argc, const char **argv);
 enum tool_exit seal_command(struct tool *tool, int argc, const char **argv);
 enum tool_exit token_command(struct tool *tool, int argc, const char **argv);
 enum tool_exit enrol_command(struct tool *tool, int argc, const char **argv);

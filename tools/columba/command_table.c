@@ -345,6 +345,19 @@ const struct tool_command command_table[] = {
         .examples = "columba archive create ann",
     },
     {
+        .name = "share",
+        .run = share_command,
+        .summary = "share encrypted history with a new member",
+        .usage = "allow|forbid USER CONVERSATION\n"
+                 "history USER CONVERSATION OTHER --limit N",
+        .text = "Works on the device of 'columba chat'.\n"
+                "'allow' tells the members that their messages from now on can be shared, and "
+                "'forbid' ends that. 'history' tells the members, and gives OTHER the newest of "
+                "those messages.",
+        .examples = "columba share allow ann garden\n"
+                    "columba share history ann garden cid --limit 100",
+    },
+    {
         .name = "seal",
         .run = seal_command,
         .summary = "encrypt this device's keys and store",

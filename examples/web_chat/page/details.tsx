@@ -11,6 +11,7 @@ import { isMuted } from "./notify.js";
 import { MemberList, UserLabel } from "./people.js";
 import { BlockSwitch, ReportDialog } from "./report.js";
 
+const SHARED_MESSAGES = 1000;
 const FOREVER_MS = Date.UTC(2200, 0);
 const ADMINS_ONLY = { NOT_ALLOWED: "Only the group's admins may do this." };
 const ROLE_NAMES = { member: undefined, admin: "Admin", owner: "Owner" };
@@ -28,17 +29,28 @@ function OwnSettings({ entry }: ChatProps): JSX.Element {
   );
 }
 
-function Member({ conversation, user, role, mayManage }: { conversation: string; user: string; role: Role; mayManage: boolean }): JSX.Element {
+interface MemberProps {
+  conversation: string;
+  user: string;
+  role: Role;
+  mayManage: boolean;
+  mayShare: boolean;
+}
+
+function Member({ conversation, user, role, mayManage, mayShare }: MemberProps): JSX.Element {
   const { device } = useApp();
   const members = [user];
   const submit = async ({ action }: Fields) => {
     if (action === "role") await device.setRole({ conversation, members, role: role === "admin" ? "member" : "admin" });
-    else if (confirm(`Remove ${user} from the group?`)) await device.removeMembers({ conversation, members });
+    else if (action === "share") {
+      if (confirm(`Give ${user} up to ${SHARED_MESSAGES} earlier messages?`)) await device.shareHistory({ conversation, user, limit: SHARED_MESSAGES });
+    } else if (confirm(`Remove ${user} from the group?`)) await device.removeMembers({ conversation, members });
   };
   return (
-    <Form submit={submit} errors={{ NOT_ALLOWED: "Only the group's owner may do this." }}>
+    <Form submit={submit} errors={{ NOT_ALLOWED: "Only the group's owner may do this.", STALE_MEMBERS: `${user} has to sign in first.` }}>
       <div class="row member" data-user={user}>
         <UserLabel user={user} note={ROLE_NAMES[role]} />
+        {mayShare && user !== device.user && <button name="action" value="share">Share history</button>}
         {mayManage && role !== "owner" && user !== device.user && <>
           <button name="action" value="role">{role === "admin" ? "Demote" : "Make admin"}</button>
           <button name="action" value="remove">Remove</button>
@@ -48,7 +60,7 @@ function Member({ conversation, user, role, mayManage }: { conversation: string;
   );
 }
 
-function Group({ entry: { name: conversation, title }, members, chats }: ChatProps): JSX.Element {
+function Group({ entry: { name: conversation, title, encrypted, allowsSharing }, members, chats }: ChatProps): JSX.Element {
   const { device, online } = useApp();
   const [settings, setSettings] = useState<Partial<GroupSettings>>({});
   useEffect(() => void (online && device.settings({ conversation }).then(setSettings, console.warn)), [online, members]);
@@ -73,9 +85,12 @@ function Group({ entry: { name: conversation, title }, members, chats }: ChatPro
         </Form>
         <Switch name="maySend" label="Only admins write" isOn={settings.maySend === "admins"} change={restrict("maySend")} />
         <Switch name="mayAdd" label="Only admins add members" isOn={settings.mayAdd === "admins"} change={restrict("mayAdd")} />
+        {encrypted && <Switch name="sharing" label="New messages can be shared with later members" isOn={allowsSharing}
+          change={(allowed) => device.allowSharing({ conversation, allowed })} />}
       </>}
       <h2>{members.length === 1 ? "1 member" : `${members.length} members`}</h2>
-      <MemberList members={members} row={(member) => <Member key={member.user} conversation={conversation} mayManage={isAdmin} {...member} />} />
+      <MemberList members={members} row={(member) => <Member key={member.user} conversation={conversation} mayManage={isAdmin}
+        mayShare={allowsSharing && settings.history === "all"} {...member} />} />
       {(isAdmin || settings.mayAdd === "all") && (
         <Form submit={add} errors={{ NOT_ALLOWED: "That person cannot be added to this group." }}>
           <div class="row bottom"><UsersInput label="Add members" chats={chats} /><button>Add</button></div>

@@ -283,6 +283,18 @@ class DeviceTest : Scenarios() {
     }
 
     @Test
+    fun aNewcomerGetsSharedHistory() = scenario {
+        val (rae, tom) = listOf("rae", "sol", "tom").map { connect(it) }.let { it[0] to it[2] }
+        rae.createConversation("team", listOf("sol"))
+        rae.allowSharing("team", true, "shareable")
+        rae.flush()
+        rae.addMembers("team", listOf("tom"))
+        assertEquals(1, rae.shareHistory("team", "tom", 5))
+        val page = tom.messages("team").first { page -> page.items.any { it.text == "shareable" } }
+        assertTrue(page.conversation!!.allowsSharing)
+    }
+
+    @Test
     fun aPlainGroupHasDataPinsSettingsAndContactRules() = scenario {
         val pia = connect("pia")
         val quin = connect("quin")

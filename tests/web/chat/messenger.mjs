@@ -307,6 +307,20 @@ await runSteps(browser, {
     await tab.audit("newcomer");
   },
 
+  async "an admin allows sharing, and a member shares the history"() {
+    await ben.removeMembers({ conversation: "family", members: ["cat"] });
+    await ben.setRole({ conversation: "family", members: ["ann"], role: "admin" });
+    await tab.click("#details");
+    await toggle("sharing", true);
+    await becomes(async () => (await entryAt(ben, "family")).allowsSharing, true);
+    await deliver(ben, { to: "family", text: "four" });
+    await ben.addMembers({ conversation: "family", members: ["cat"] });
+    await tab.click("[data-user=cat] [value=share]");
+    await becomes(async () => (await texts(cat, "family")).includes("four"), true);
+    await tab.audit("sharing");
+    await tab.press("Escape");
+  },
+
   async "a conversation that is set to plain says so before its first message"() {
     await call("host", "CreateConversation", { conversation: "lobby", title: "Lobby", members: ["ann", "cat"], encryption: "ENCRYPTION_PLAIN" });
     await tab.click(".entry", "Lobby");

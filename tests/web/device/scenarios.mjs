@@ -112,6 +112,17 @@ export const scenarios = {
     await fails(laptop.list({ kind: "messages", conversation: to, around: 9999 }), "UNKNOWN_MESSAGE");
   },
 
+  async "a newcomer gets shared history"(world, conversation) {
+    const [[ada], cy] = await Promise.all([world.pair(), world.online("cy")]);
+    await fails(ada.shareHistory({ conversation, user: cy.user, limit: 0 }), "INVALID", "number of messages");
+    await ada.allowSharing({ conversation, allowed: true, text: "shareable" });
+    await ada.flush();
+    await ada.addMembers({ conversation, members: [cy.user] });
+    equal(await ada.shareHistory({ conversation, user: cy.user, limit: 5, text: "for Cy" }), { count: 1 });
+    await becomes(() => texts(cy, conversation), ["shareable", "for Cy"]);
+    equal((await cy.list({ kind: "messages", conversation })).conversation.allowsSharing, true);
+  },
+
   async "plain messages only on request, and never in an encrypted group"(world, to) {
     const notices = [];
     const [ada, ben] = await world.pair({ onNotice: ({ user, text }) => notices.push([user, text.includes("no encrypting device")]) });

@@ -13,15 +13,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "tools/columba/encryption/secure_device.h"
+#include "tools/columba/encryption/chat_device.h"
 
 struct archiving {
     struct tool *tool;
-    char *device;
-    char *path;
-    struct tool_secret recovery; /* as its passphrase */
-    struct columba_secure *secure;
-    struct columba_store *store;
+    struct chat_device device;
+    struct tool_secret recovery;                 /* as its passphrase */
     char shown[COLUMBA_RECOVERY_KEY_TEXT_BYTES]; /* "": no key is */
 };
 
@@ -32,26 +29,10 @@ static bool finish(struct archiving *it, struct columba_future *future, const ch
     return is_done;
 }
 
-static bool catch_up(struct archiving *it)
-{
-    struct columba_store_status status;
-    do {
-        columba_dispatch(it->tool->client, 100);
-        columba_store_status_get(it->store, &status);
-    } while (status.state != COLUMBA_STORE_LIVE && status.error.code == COLUMBA_ERROR_OK);
-    /* A recovery begins on a device that is not linked. */
-    const bool is_ready =
-        status.state == COLUMBA_STORE_LIVE || status.state == COLUMBA_STORE_NEEDS_LINK;
-    if (!is_ready) {
-        tool_say_error(it->tool, "fetching new messages", &status.error);
-    }
-    return is_ready;
-}
-
 static bool key_run(struct archiving *it)
 {
-    if (columba_archive_key(it->store, it->shown) != COLUMBA_ERROR_OK) {
-        tool_say(it->tool, "%s", columba_store_error(it->store));
+    if (columba_archive_key(it->device.store, it->shown) != COLUMBA_ERROR_OK) {
+        tool_say(it->tool, "%s", columba_store_error(it->device.store));
         return false;
     }
     return true;
@@ -59,17 +40,17 @@ static bool key_run(struct archiving *it)
 
 static bool forget_run(struct archiving *it)
 {
-    return finish(it, columba_archive_forget_key(it->store, NULL), "erasing the key of");
+    return finish(it, columba_archive_forget_key(it->device.store, NULL), "erasing the key of");
 }
 
 static bool sync_run(struct archiving *it)
 {
-    return finish(it, columba_archive_sync(it->store, NULL), "saving to");
+    return finish(it, columba_archive_sync(it->device.store, NULL), "saving to");
 }
 
 static bool create_run(struct archiving *it)
 {
-    if (!finish(it, columba_archive_create(it->store, NULL), "creating")) {
+    if (!finish(it, columba_archive_create(it->device.store, NULL), "creating")) {
         return false;
     }
     const bool is_saved = sync_run(it);
@@ -86,13 +67,14 @@ static bool create_run(struct archiving *it)
 
 static bool share_run(struct archiving *it)
 {
-    return finish(it, columba_archive_share(it->store, it->tool->arguments[2], NULL), "sharing");
+    return finish(it, columba_archive_share(it->device.store, it->tool->arguments[2], NULL),
+                  "sharing");
 }
 
 static bool resend_run(struct archiving *it)
 {
-    if (columba_store_resend(it->store, it->tool->arguments[2]) != COLUMBA_ERROR_OK) {
-        tool_say(it->tool, "%s", columba_store_error(it->store));
+    if (columba_store_resend(it->device.store, it->tool->arguments[2]) != COLUMBA_ERROR_OK) {
+        tool_say(it->tool, "%s", columba_store_error(it->device.store));
         return false;
     }
     tool_say(it->tool, "approved: 'columba chat' sends the messages when it runs next");
@@ -101,7 +83,8 @@ static bool resend_run(struct archiving *it)
 
 static bool join_run(struct archiving *it)
 {
-    return finish(it, columba_archive_join(it->store, it->recovery.passphrase, NULL), "loading");
+    return finish(it, columba_archive_join(it->device.store, it->recovery.passphrase, NULL),
+                  "loading");
 }
 
 static bool recover_run(struct archiving *it)
@@ -115,7 +98,8 @@ static bool recover_run(struct archiving *it)
 
 static bool delete_run(struct archiving *it)
 {
-    return finish(it, columba_archive_delete(it->store, it->recovery.passphrase, NULL), "deleting");
+    return finish(it, columba_archive_delete(it->device.store, it->recovery.passphrase, NULL),
+                  "deleting");
 }
 
 static const struct action {
@@ -139,33 +123,10 @@ static const struct action *action_find(const struct tool *tool)
     return NULL;
 }
 
-static bool files_open(struct archiving *it)
-{
-    const char *user = it->tool->arguments[1];
-    struct columba_error_info error;
-    char *keys;
-    it->device = it->device ? it->device : command_device(it->tool);
-    if (!it->path && it->device) {
-        it->path = command_store_path(it->tool, user, it->device, true);
-    }
-    if (!it->path || !it->device || asprintf(&keys, "%s.keys", it->path) < 0) {
-        tool_say(it->tool, "no folder for the device store: set HOME or pass --store FILE");
-        return false;
-    }
-    it->secure = command_secure(it->tool, user, it->device, keys);
-    free(keys);
-    const struct columba_store_new open = {
-        .path = it->path, .user = user, .device = it->device, .secure = it->secure};
-    if (it->secure && !(it->store = store_secret_open(it->tool, &open, &error))) {
-        tool_say_error(it->tool, "opening the device store", &error);
-    }
-    return it->store != NULL;
-}
-
 static void result_print(struct archiving *it)
 {
     struct columba_archive_status status;
-    columba_archive_status_get(it->store, &status);
+    columba_archive_status_get(it->device.store, &status);
     if (status.error.code == COLUMBA_ERROR_OLDER_COPY) {
         tool_say(it->tool, "%s", status.error.text);
     }
@@ -201,8 +162,9 @@ static enum tool_exit archive(struct archiving *it)
     }
     const bool is_local =
         action->run == key_run || action->run == forget_run || action->run == resend_run;
-    if (!secret_read(it->tool, &it->recovery) || !files_open(it) || (!is_local && !catch_up(it)) ||
-        !action->run(it)) {
+    if (!secret_read(it->tool, &it->recovery) ||
+        !chat_device_open(it->tool, &it->device, it->tool->arguments[1]) ||
+        (!is_local && !chat_device_catch_up(it->tool, &it->device)) || !action->run(it)) {
         if (it->shown[0]) {
             result_print(it);
         }
@@ -216,10 +178,7 @@ enum tool_exit archive_command(struct tool *tool, int argc, const char **argv)
 {
     struct archiving it = {.tool = tool};
     const struct poptOption table[] = {
-        {"device", 'd', POPT_ARG_STRING, &it.device, 0,
-         "device name (default: the one that chat uses)", "DEVICE"},
-        {"store", 0, POPT_ARG_STRING, &it.path, 0, "device store (default: in your data folder)",
-         "FILE"},
+        CHAT_DEVICE_OPTIONS(&it.device),
         {"recovery-key-file", 0, POPT_ARG_STRING, &it.recovery.passphrase_file, 0,
          "file with the recovery key, for recover (default: prompt) or to delete an earlier "
          "archive",
@@ -233,11 +192,8 @@ enum tool_exit archive_command(struct tool *tool, int argc, const char **argv)
     if (tool_parse(tool, argc, argv, table, 2, 3, &result)) {
         result = archive(&it);
     }
-    columba_store_close(it.store);
-    columba_secure_close(it.secure);
+    chat_device_close(&it.device);
     tool_secret_clear(&it.recovery);
     explicit_bzero(it.shown, sizeof(it.shown));
-    free(it.device);
-    free(it.path);
     return result;
 }

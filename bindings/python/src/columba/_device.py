@@ -9,7 +9,6 @@ from uuid import UUID
 
 from ._client import Client
 from ._connection import create_client, envelope
-from ._device_name import UNNAMED, own_name, stored_name
 from ._driver import log
 from ._encryption import Encryption
 from ._events import Event, to_event
@@ -43,6 +42,9 @@ from ._native import (
 )
 from ._profiles import Profiles
 from ._reports import Reporting
+
+# The default of `name`, which stands for none.
+UNNAMED = "python"
 
 
 def save_identity(client: Client, path: Path) -> None:
@@ -112,39 +114,43 @@ class BaseDevice(Encryption, Profiles, Reporting):
                 save_identity(client, saved)
         if identity_file is None and saved.exists():
             identity_file = saved
-        given = stored_name(Path(folder)) if name == UNNAMED else name
+        given = None if name == UNNAMED else name
+        needs_name = given is None and not Path(folder, "store").exists()
         self._driver = self._driver_type(create_client(
             contacts, timeout, identity_file=identity_file, keyspace=keyspace, gateway=gateway,
-            jwt=first_jwt(jwt, needs_claims=given is None), ca_file=ca_file,
+            jwt=first_jwt(jwt, needs_claims=needs_name), ca_file=ca_file,
             single_address=single_address))
         try:
-            claimed = to_str(lib.columba_client_device(self._driver.client))
-            self.name = (claimed or own_name(Path(folder))) if given is None else given
             self._supply_jwts(jwt)
-            self._open_files(Path(folder), passphrase, plain_files, encrypted, allow_moderation,
-                             trust_plain)
+            owner = {"user": user, "device": given, "passphrase": passphrase}
+            if encrypted:
+                self._open_app(struct(
+                    "app_new", folder=Path(folder), client=self._driver.client, **owner,
+                    flags=(plain_files * lib.COLUMBA_APP_PLAIN_FILES
+                           | allow_moderation * lib.COLUMBA_APP_ALLOWS_MODERATION
+                           | trust_plain * lib.COLUMBA_APP_TRUSTS_PLAIN)))
+            else:
+                self._open_store(struct(
+                    "store_new", path=Path(folder, "store"), **owner,
+                    flags=(plain_files * lib.COLUMBA_STORE_PLAIN_FILE
+                           | lib.COLUMBA_STORE_WITHOUT_KEYS)))
+            self.name = to_str(lib.columba_store_device(self._store))
+            self._incoming = lib.columba_store_incoming_all(self._store, 1)
+            self._driver.resources.callback(lib.columba_list_destroy, self._incoming)
         except BaseException:
             self._driver.resources.close()
             raise
         self._start()
 
-    def _open_files(self, folder: Path, passphrase: str | None, plain_files: bool, encrypted: bool,
-                    allow_moderation: bool, trust_plain: bool) -> None:
-        client, on_close = self._driver.client, self._driver.resources.callback
-        owner = {"user": self.user, "device": self.name, "passphrase": passphrase}
-        if encrypted:
-            self._secure = open_handle(lib.columba_secure_open, client, struct(
-                "secure_new", path=folder / "store.keys", allows_moderation=allow_moderation,
-                flags=lib.COLUMBA_SECURE_PLAIN_FILE if plain_files else 0, **owner))
-            on_close(lib.columba_secure_close, self._secure)
-        flags = ((lib.COLUMBA_STORE_TRUSTS_PLAIN if trust_plain else 0)
-                 | (lib.COLUMBA_STORE_PLAIN_FILE if plain_files else 0)
-                 | (0 if encrypted else lib.COLUMBA_STORE_WITHOUT_KEYS))
-        self._store = open_handle(lib.columba_store_open, client, struct(
-            "store_new", path=folder / "store", secure=self._secure, flags=flags, **owner))
-        on_close(lib.columba_store_close, self._store)
-        self._incoming = lib.columba_store_incoming_all(self._store, 1)
-        on_close(lib.columba_list_destroy, self._incoming)
+    def _open_app(self, options: CData) -> None:
+        app = open_handle(lib.columba_app_open, options)
+        self._driver.resources.callback(lib.columba_app_close, app)
+        parts = lib.columba_app_parts_get(app)
+        self._secure, self._store = parts.keys, parts.store
+
+    def _open_store(self, options: CData) -> None:
+        self._store = open_handle(lib.columba_store_open, self._driver.client, options)
+        self._driver.resources.callback(lib.columba_store_close, self._store)
 
     def _write(self, function: CData, *arguments: object) -> None:
         if code := function(self._store, *arguments):
@@ -301,6 +307,28 @@ class BaseDevice(Encryption, Profiles, Reporting):
     async def resend(self, user: str) -> None:
         """Approves that the user's new device gets this one's messages of the last 14 days."""
         self._write(lib.columba_store_resend, c_string(user))
+
+    @operation
+    async def allow_sharing(self, conversation: str, allowed: bool, *,
+                            text: str | None = None) -> None:
+        """Decides for all members whether messages from now on can be shared with later members.
+
+        `text` is the message that tells the group.
+        """
+        self._write(lib.columba_store_allow_sharing, c_string(conversation), allowed,
+                    c_string(text))
+
+    @operation
+    async def share_history(self, conversation: str, user: str, *, limit: int,
+                            text: str | None = None) -> int:
+        """Gives a member up to `limit` of the newest shareable messages, and returns how many.
+
+        `text` is the message that tells the group.
+        """
+        share = struct("history_share", conversation=conversation, user=user, limit=limit,
+                       text=text)
+        return await self._driver.result(lib.columba_store_share_history(self._store, share),
+                                         lib.columba_future_shared)
 
     @operation
     async def allow_plain(self, conversation: str, allowed: bool = True) -> None:

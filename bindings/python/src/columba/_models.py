@@ -140,6 +140,8 @@ class InboxEntry:
     marked_unread: bool = field(default=False, kw_only=True)
     muted_until: datetime | None = field(default=None, kw_only=True)
     draft: str = field(default="", kw_only=True)
+    allows_sharing: bool = field(default=False, kw_only=True)
+    """On a device: what is written now can be shared with later members."""
 
 
 @dataclass(frozen=True)
@@ -276,6 +278,7 @@ def to_inbox_entry(c: CData, last_message: Message | None) -> InboxEntry:
     return InboxEntry(to_str(c.name), to_str(c.title), c.unread, last_message, c.is_archived,
                       c.is_pinned, c.has_left, to_str(c.added_by), request=c.is_request,
                       marked_unread=c.is_marked_unread, draft=to_str(c.draft),
+                      allows_sharing=getattr(c, "allows_sharing", False),
                       muted_until=to_time(c.muted_until_ms) if c.muted_until_ms else None)
 
 

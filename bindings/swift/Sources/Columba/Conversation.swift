@@ -23,6 +23,8 @@ public struct Conversation: Identifiable, Hashable, Decodable, Sendable {
     public let isEncrypted: Bool
     /// Nil if it is not set, or not known yet.
     public let encryption: Encryption?
+    /// What is written now can be shared with later members: see `Device.allowSharing(in:_:text:)`.
+    public let allowsSharing: Bool
     public let isArchived: Bool
     public let isPinned: Bool
     public let isMarkedUnread: Bool
@@ -37,7 +39,7 @@ public struct Conversation: Identifiable, Hashable, Decodable, Sendable {
 
     private enum CodingKeys: String, CodingKey {
         case id, name, title, avatar, fields, addedBy, role, unread, typing, draft, readUpTo, newest, encryption
-        case activeMs, mutedUntilMs
+        case activeMs, mutedUntilMs, allowsSharing
         case isDirect = "direct"
         case isEncrypted = "encrypted"
         case isArchived = "archived"

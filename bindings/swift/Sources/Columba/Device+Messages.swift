@@ -99,6 +99,18 @@ extension Device {
         try await session.call("allowPlain", ["conversation": conversation, "allowed": allowed])
     }
 
+    /// Decides for all members whether messages from now on can be shared with later members. `text` tells them.
+    public func allowSharing(in conversation: String, _ allowed: Bool, text: String? = nil) async throws {
+        try await session.call("allowSharing", ["conversation": conversation, "allowed": allowed, "text": text])
+    }
+
+    /// Tells the group with `text`, and gives the user up to `limit` of the newest shareable messages. Returns how many.
+    @discardableResult
+    public func shareHistory(of conversation: String, with user: String, limit: Int, text: String? = nil) async throws -> Int {
+        let arguments: Arguments = ["conversation": conversation, "user": user, "limit": limit, "text": text]
+        return try await session.call("shareHistory", arguments).decode("result", "count")
+    }
+
     /// The name of the direct conversation with a user.
     public func directName(with user: String) async throws -> String {
         try await session.call("directName", ["user": user]).decode("result", "conversation")

@@ -39,6 +39,8 @@ export interface OfflineMethods {
   allowPlain: Call<{ conversation: string; allowed: boolean }>;
   /** Approves that the user's new device, of which a notice has told, gets this device's messages of the last 14 days. */
   resend: Call<{ user: string }>;
+  /** Decides for all members whether messages from now on can be shared with later members. `text` tells the group. */
+  allowSharing: Call<{ conversation: string; allowed: boolean; text?: string }>;
   /** The name of the direct conversation with a user. */
   directName: Call<{ user: string }, { conversation: string }>;
   /** Reads what the device has stored. */
@@ -122,6 +124,8 @@ export interface OnlineMethods {
   unlink: Call<{ device: string }>;
   /** Makes this the user's only device, after the others were lost. Its first messages can wait a minute. */
   resetDevices: BareCall;
+  /** Tells the group with `text`, and gives another member up to `limit` of the newest shareable messages. */
+  shareHistory: Call<{ conversation: string; user: string; limit: number; text?: string }, { count: number }>;
   /** Starts saving the history on the nodes, encrypted under a new recovery key, which the device does not keep. */
   createArchive: BareCall<{ recoveryKey: string }>;
   /** Waits until everything is saved. */
@@ -147,7 +151,7 @@ export const METHODS: Record<keyof Methods, Repeat> = {
   resetDevices: "once", createArchive: "once", shareArchive: "once", joinArchive: "once", deleteArchive: "once",
   clear: "once", ban: "once", unban: "once", setProfile: "once", allowPlain: "once", leave: "once", pin: "once",
   unpin: "once", setContact: "once", setStrangers: "once", deleteFile: "once", report: "once",
-  resend: "once",
+  resend: "once", allowSharing: "once", shareHistory: "once",
 
   acknowledge: "repeatable", directName: "repeatable", list: "repeatable", status: "repeatable",
   suspend: "repeatable", resume: "repeatable", networkChanged: "repeatable",

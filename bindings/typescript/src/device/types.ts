@@ -196,6 +196,8 @@ export interface Conversation extends Details {
   encrypted: boolean;
   /** Absent if it is not set, or not known yet. */
   encryption?: Encryption;
+  /** What is written now can be shared with later members: see `allowSharing`. Show it beside the input. */
+  allowsSharing: boolean;
   archived: boolean;
   pinned: boolean;
   markedUnread: boolean;

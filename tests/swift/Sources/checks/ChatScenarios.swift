@@ -5,6 +5,7 @@ let chatScenarios: [(name: String, Scenario)] = [
     ("messages", messagesAndTheirChangesReachTheOtherUser),
     ("group", aGroupChangesItsMembers),
     ("plain", aPlainGroupHasDataPinsSettingsAndContactRules),
+    ("sharing", aNewcomerGetsSharedHistory),
     ("window", aWindowScrollsBothWaysWithinItsBound),
     ("devices", aLostDeviceIsReplacedWithItsHistory),
 ]
@@ -91,6 +92,17 @@ let chatScenarios: [(name: String, Scenario)] = [
     try expect(await di.flush().failed, is: 1)
     try await di.cancel(rejected)
     try expect(await di.status().failed, is: 0)
+}
+
+@Sendable private func aNewcomerGetsSharedHistory() async throws {
+    let (rae, sol, tom) = try await (connected("rae"), connected("sol"), connected("tom"))
+    try await rae.createConversation("team", members: ["sol"])
+    try await rae.allowSharing(in: "team", true, text: "shareable")
+    _ = try await sol.receive()
+    try await rae.addMembers(["tom"], to: "team")
+    try expect(await rae.shareHistory(of: "team", with: "tom", limit: 5), is: 1)
+    try await tom.messages(in: "team").row { $0.text == "shareable" }
+    try await tom.inbox().row { $0.allowsSharing }
 }
 
 @Sendable private func aPlainGroupHasDataPinsSettingsAndContactRules() async throws {

@@ -193,6 +193,15 @@ class Device private constructor(
     /** Approves that the new device of [user], of which a notice has told, gets this one's messages of 14 days. */
     suspend fun resend(user: String) = perform("resend", "user" to user)
 
+    /** Decides for all members whether messages from now on can be shared with later members. [text] tells them. */
+    suspend fun allowSharing(conversation: String, allowed: Boolean, text: String? = null) =
+        perform("allowSharing", "conversation" to conversation, "allowed" to allowed, "text" to text)
+
+    /** Tells the group with [text], and gives [user] up to [limit] of the newest shareable messages. Returns how many. */
+    suspend fun shareHistory(conversation: String, user: String, limit: Int, text: String? = null): Int =
+        call("shareHistory", "conversation" to conversation, "user" to user, "limit" to limit, "text" to text)
+            .field("count")
+
     /** For all members, up to 50 messages. The nodes see which ones are pinned. */
     suspend fun pin(conversation: String, id: String) = perform("pin", "conversation" to conversation, "id" to id)
 

@@ -90,6 +90,14 @@ class FutureDevice(val device: Device) : AutoCloseable by device {
 
     fun resend(user: String) = start { device.resend(user) }
 
+    @JvmOverloads
+    fun allowSharing(conversation: String, allowed: Boolean, text: String? = null) =
+        start { device.allowSharing(conversation, allowed, text) }
+
+    @JvmOverloads
+    fun shareHistory(conversation: String, user: String, limit: Int, text: String? = null) =
+        start { device.shareHistory(conversation, user, limit, text) }
+
     fun pin(conversation: String, id: String) = start { device.pin(conversation, id) }
 
     fun unpin(conversation: String, id: String) = start { device.unpin(conversation, id) }

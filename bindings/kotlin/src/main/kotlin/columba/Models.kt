@@ -194,6 +194,10 @@ data class Conversation(
     /** Null if it is not set, or not known yet. */
     var encryption: Encryption? = null
         internal set
+
+    /** What is written now can be shared with later members: see [Device.allowSharing]. */
+    var allowsSharing: Boolean = false
+        internal set
 }
 
 /** Newest first. A page of [Device.messages] has its [conversation]. */
