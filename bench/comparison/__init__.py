@@ -1,1 +1,1 @@
-"""The parts of cluster-scripts/compare, which bench/disk and bench/deleted share."""
+"""The parts of cluster-scripts/compare, which other scripts of bench/ use too."""
