@@ -139,6 +139,13 @@ An archive is not made with a key of one's own, which would be found out when it
   $ columba archive create ann tablet | head -n 1
   ! columba: 'create': unknown sub-command or wrong number of arguments
 
+A reset keeps the device of `archive` and `chat`, unless `secure` has one of its own too.
+
+  $ quietly columba archive create uma; columba secure reset uma >/dev/null 2>&1 && columba archive sync uma
+  messages loaded: 0, still to be saved: 0
+  $ columba secure refused uma >/dev/null 2>&1; command columba secure reset uma 2>&1 | cut -d : -f 1,2
+  columba: say which device stays
+
 It needs its files; and a node, except for the key.
 
   $ HOME=. XDG_DATA_HOME= command columba archive key ann

@@ -15,6 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+#include <unistd.h>
 
 #include "tools/columba/encryption/secure_device.h"
 
@@ -332,6 +333,37 @@ static bool usage_check(struct tool *tool, const struct action *action,
            command_message_id(tool, "--reply-to", options->reply_to, &options->envelope.reply_to);
 }
 
+static bool device_has_keys(struct tool *tool, const char *device)
+{
+    char *store = command_store_path(tool, tool->arguments[1], device, false);
+    char *keys = NULL;
+    const bool has_keys =
+        store && asprintf(&keys, "%s.keys", store) >= 0 && access(keys, F_OK) == 0;
+    free(store);
+    free(keys);
+    return has_keys;
+}
+
+/* A reset ends every other device for good, so it must not be made by a new one beside the device
+ * of `chat` and `archive`. False: said. */
+static bool survivor_choose(struct tool *tool, struct secure_options *options)
+{
+    const char *own = tool_device(tool, SECURE_DEVICE_DEFAULT);
+    char *chat = options->device || options->keys ? NULL : command_device(tool);
+    if (!chat || strcmp(chat, own) == 0 || !device_has_keys(tool, chat)) {
+        free(chat);
+        return true;
+    }
+    options->device = chat;
+    if (device_has_keys(tool, own)) {
+        tool_say(tool,
+                 "say which device stays: --device '%s' is that of 'chat', and '%s' the other",
+                 chat, own);
+        return false;
+    }
+    return true;
+}
+
 static enum tool_exit action_run(struct tool *tool, struct secure_options *options)
 {
     const struct action *action = action_find(tool);
@@ -345,6 +377,9 @@ static enum tool_exit action_run(struct tool *tool, struct secure_options *optio
     }
     if (!tool_connect(tool, &result)) {
         return result;
+    }
+    if (action->run == secure_reset_run && !survivor_choose(tool, options)) {
+        return TOOL_FAILED;
     }
     struct columba_secure *secure =
         command_secure(tool, tool->arguments[1], options->device, options->keys);
