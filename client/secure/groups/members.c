@@ -44,7 +44,9 @@ static void group_ready(struct device *device)
 {
     const struct task *task = device_task(device);
     device->widen = change_widen;
-    if (!group_is_ours(device)) {
+    if (!group_is_ours(device) && task->begin == members_add) {
+        task_finish(device); /* they are members, so whoever sends next adds their devices */
+    } else if (!group_is_ours(device)) {
         task_fail(device, ERR_NOT_ALLOWED, NOT_IN_TEXT);
     } else if (task->begin == members_add) {
         packages_claim(device, task->members, task->member_count, newcomers_claimed);
