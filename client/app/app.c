@@ -96,6 +96,27 @@ static bool client_open(struct columba_app *app, const struct columba_app_new *o
     return app->owns_client;
 }
 
+/* A store that has never had keys may get them, under its name. One that has lost them may not. */
+static bool keyless_store_adopt(struct columba_client *client, struct app_files *files,
+                                const char *folder, char out_name[COLUMBA_NAME_MAX_BYTES + 1],
+                                struct columba_error_info *out_error)
+{
+    struct columba_store *store = columba_store_open(client, &files->store, out_error);
+    if (store == nullptr && out_error->code == COLUMBA_ERROR_INVALID) {
+        error_fill(out_error, ERR_WRONG_STORE,
+                   "%s has a store but no " APP_KEYS_NAME
+                   ": restore that file, or open a new folder and link or recover there",
+                   folder);
+    }
+    if (store == nullptr) {
+        return false;
+    }
+    (void)snprintf(out_name, COLUMBA_NAME_MAX_BYTES + 1, "%s", store->device);
+    files->keys.device = files->store.device = out_name;
+    columba_store_close(store);
+    return true;
+}
+
 static bool files_open(struct columba_app *app, struct columba_app_new *open,
                        struct columba_error_info *out_error)
 {
@@ -114,11 +135,9 @@ static bool files_open(struct columba_app *app, struct columba_app_new *open,
                    strerror(errno));
         return false;
     }
-    if (access(files.store_path, F_OK) == 0 && access(files.keys_path, F_OK) != 0) {
-        error_fill(out_error, ERR_WRONG_STORE,
-                   "%s has a store but no " APP_KEYS_NAME
-                   ": restore that file, or open a new folder and link or recover there",
-                   open->folder);
+    char name[COLUMBA_NAME_MAX_BYTES + 1];
+    if (access(files.store_path, F_OK) == 0 && access(files.keys_path, F_OK) != 0 &&
+        !keyless_store_adopt(parts->client, &files, open->folder, name, out_error)) {
         return false;
     }
     /* Shared, so that a notification extension can read along. */
