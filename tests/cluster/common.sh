@@ -8,6 +8,7 @@ export COLUMBA_BUILD_DIR=${COLUMBA_BUILD_DIR:-$root/build}
 export PATH=$COLUMBA_BUILD_DIR/bin:$PATH
 work=$(mktemp -d "${TMPDIR:-/tmp}/columba-test-XXXXXX")
 export COLUMBA_CLUSTER_DIR=$work/cluster
+export COLUMBA_PLAIN_FILES=1
 key=$work/key
 sample=$root/examples/sample-chat.jsonl
 

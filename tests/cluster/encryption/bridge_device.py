@@ -56,6 +56,8 @@ class Device:
         self.folder = Path(work, self.name)
         self.folder.mkdir()
         self.responses: dict[int, Any] = {}
+        # It has no session then. It shares its user's identity, so it can still read and write rows.
+        self.is_removed = False
         self.open()
 
     def open(self) -> None:
@@ -71,7 +73,10 @@ class Device:
         handle = self.lib.columba_bridge_open(json.dumps(options).encode(), None, 0)
         self.handle = ctypes.c_void_p(handle)
         running.append(self)
-        self("connect")
+        if self.is_removed:
+            assert self.error_of("connect") == "UNLINKED"
+        else:
+            self("connect")
 
     def close(self) -> None:
         running.remove(self)
