@@ -434,6 +434,7 @@ struct message_member_row {
     struct id read_up_to;
     uint32_t role; /* enum member_role */
     uint64_t joined_at_ms;
+    bool lacks_history; /* some messages from before it joined are hidden from it */
 };
 #define MEMBER_ROW_FIELDS(F)                                                                       \
     F(NAMED, user)                                                                                 \
@@ -441,7 +442,8 @@ struct message_member_row {
     F(ID, delivered_up_to)                                                                         \
     F(ID, read_up_to)                                                                              \
     F(U32, role)                                                                                   \
-    F(U64, joined_at_ms)
+    F(U64, joined_at_ms)                                                                           \
+    F(BOOL, lacks_history)
 
 struct message_members {
     const struct message_member_row *rows;

@@ -9,6 +9,7 @@
 #include "client/secure/device_lists/roster.h"
 #include "client/secure/job.h"
 #include "client/store/resend/resender.h"
+#include "client/store/resend/sharing.h"
 
 #define PATIENCE_MS 5000U
 
@@ -151,15 +152,16 @@ static void patience_end(struct alarm *alarm)
     container_of(alarm, struct news_desk, patience)->has_started = true;
 }
 
-/* A program may end at the first SYNCED, so that also waits for the archive's history, and for the
- * requests and answers of texts that a device lacks. Other devices can hold those up. */
+/* A program may end at the first SYNCED, so that also waits for archived and shared history, and
+ * for the requests and answers of texts that a device lacks. Other devices can hold those up. */
 static bool start_is_over(struct columba_app *app)
 {
     struct news_desk *desk = &app->desk;
     if (desk->has_started) {
         return true;
     }
-    if (!archive_settle(app->parts.store->archive)) {
+    if (!archive_settle(app->parts.store->archive) ||
+        (store_is_caught_up(app->parts.store) && recipient_is_busy(app->parts.store))) {
         return false;
     }
     desk->has_started = !resender_is_busy(app->parts.store);

@@ -456,6 +456,7 @@ static void members_done(struct part *part, const struct message *answer)
     if (members == NULL) {
         return;
     }
+    future->lacks_history = page->row_count > 0 && page->rows[0].lacks_history;
     future->result_kind = RESULT_MEMBERS;
     future->result.members = (struct columba_member_page){
         .members = members, .count = page->row_count, .more = page->more};

@@ -312,8 +312,8 @@ struct columba_history_share {
 
 /* Tells the group, and then leaves this store's shareable messages for the user's devices, which
  * load them by themselves within 30 days. NOT_ALLOWED: the conversation does not allow sharing, or
- * has COLUMBA_HISTORY_FROM_JOINING; NOT_A_MEMBER; STALE_MEMBERS: the user has no device yet. If it
- * fails otherwise, repeat it. */
+ * the user was added under COLUMBA_HISTORY_FROM_JOINING; NOT_A_MEMBER; STALE_MEMBERS: the user has
+ * no device yet. If it fails otherwise, repeat it. */
 COLUMBA_API struct columba_future *columba_store_share_history(
     struct columba_store *store, const struct columba_history_share *share);
 /* How many messages a columba_store_share_history has shared; 0 for any other future. */

@@ -172,6 +172,7 @@ struct columba_future {
 
     /* calls/encrypted_titles.h */
     struct title_digests *digests;
+    bool lacks_history; /* only of RESULT_MEMBERS: as the first row says */
     struct columba_future *titles_sync;
     void (*titles_synced)(struct columba_future *future, const struct columba_error_info *error);
 

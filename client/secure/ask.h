@@ -65,6 +65,7 @@ struct answer {
     const struct columba_cas_value *value;
     const struct columba_row_page *rows;
     const struct columba_member_page *members;
+    bool lacks_history; /* the first of `members` does */
     const struct columba_conversation *conversation;
     bool lacks_setting;                  /* `conversation` accepts both plain text and ciphertext */
     bool is_plain;                       /* … or only plain text */

@@ -136,6 +136,7 @@ static void secure_answered(struct columba_future *future, void *user)
                                        .value = columba_future_cas(future),
                                        .rows = columba_future_rows(future),
                                        .members = columba_future_members(future),
+                                       .lacks_history = future->lacks_history,
                                        .conversation = columba_future_conversation(future),
                                        .lacks_setting = columba_future_encryption(future, 0) ==
                                                         COLUMBA_ENCRYPTION_UNSET,

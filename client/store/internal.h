@@ -296,7 +296,7 @@ struct columba_store {
         struct loader loader;
         struct columba_future *asking;
         struct delivery *delivery; /* NULL: none is under way */
-        uint64_t turn;             /* the bundle that had the last one */
+        uint64_t turn;             /* the bundle that goes on, or else the next older one */
         bool is_begun;
         bool is_idle; /* no bundle is open */
     } recipient;
@@ -666,6 +666,10 @@ bool conversation_uncount(struct database *database, const struct id *conversati
 /* Counts what is unread up to `last`, whose messages will not be here to be counted. */
 void conversation_count_to(struct database *database, const struct id *conversation,
                            const struct id *last);
+/* Of the conversation `c`: the last choice, or this device's own that is still on its way. */
+#define ALLOWS_SHARING                                                                             \
+    " (ifnull((SELECT max(value) FROM choice WHERE conversation = c.id), 0) % 2 OR EXISTS"         \
+    " (SELECT 1 FROM message AS a WHERE a.number = c.allowing AND a.state != 6))"
 /* The columns behind POST_COLUMNS, of the newest message, that conversation_open takes. */
 #define CONVERSATION_SELECT                                                                        \
     "SELECT" POST_COLUMNS ", c.number, c.id, c.name, c.version, c.marker, c.is_at_least,"          \
@@ -675,7 +679,7 @@ void conversation_count_to(struct database *database, const struct id *conversat
     " m.conversation = c.id AND m.id > max(c.marker, c.last) AND m.countable = 1"                  \
     " AND m.is_hidden = 0), c.activity, c.muted_until, c.is_archived, c.is_pinned,"                \
     " c.is_marked_unread, c.title, c.other, c.has_left, c.is_request, c.secrecy,"                  \
-    " c.added_by, c.role, c.avatar, c.fields, c.members_version, c.sharing"                        \
+    " c.added_by, c.role, c.avatar, c.fields, c.members_version," ALLOWS_SHARING                   \
     " FROM conversation AS c LEFT JOIN message ON message.number = (SELECT number FROM message"    \
     " AS m WHERE m.conversation = c.id AND m.is_hidden = 0 ORDER BY m.id DESC LIMIT 1)"
 /* False: no memory. */

@@ -221,8 +221,11 @@ static const char *const migrations[] = {
            /* resend/resender.c. The key was not a reader of messages up to `held_ms`. */
            "CREATE TABLE approval (key BLOB NOT NULL, user TEXT NOT NULL, held_ms INTEGER NOT NULL,"
            " is_given INTEGER NOT NULL DEFAULT 0, PRIMARY KEY (user, key)) WITHOUT ROWID;"
-           /* resend/sharing.h. `number` is the announcement's. `until_ms` is 0 once it is over. */
-           "ALTER TABLE conversation ADD COLUMN sharing INTEGER NOT NULL DEFAULT 0;"
+           /* resend/sharing.h. `allowing`: the queued message that allows sharing. A bundle has
+            * the number of its announcement, and `until_ms` 0 once it is over. */
+           "ALTER TABLE conversation ADD COLUMN allowing INTEGER NOT NULL DEFAULT 0;"
+           "CREATE TABLE choice (conversation BLOB NOT NULL, value INTEGER NOT NULL,"
+           " PRIMARY KEY (conversation, value)) WITHOUT ROWID;"
            "CREATE TABLE bundle (number INTEGER PRIMARY KEY, part INTEGER NOT NULL DEFAULT 0,"
            " until_ms INTEGER NOT NULL);"
            "UPDATE conversation SET is_titled = 0",

@@ -78,6 +78,11 @@ static void recipient_told(struct device *device, const struct answer *answer)
     }
     if (errand_member(answer, user) == nullptr) {
         task_fail(device, ERR_NOT_A_MEMBER, "%.128s is no member: add the user first", user);
+    } else if (answer->lacks_history) {
+        task_fail(device, ERR_NOT_ALLOWED,
+                  "%.128s was added while the history was hidden from new members: change the "
+                  "setting `history`, and then remove the user and add them again",
+                  user);
     } else if (known.roster.device_count == 0) {
         task_fail(device, ERR_STALE_MEMBERS,
                   "%.128s has no encrypting device yet: share when the user has opened one", user);

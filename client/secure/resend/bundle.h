@@ -13,13 +13,13 @@
 #include "client/secure/resend/resend.h"
 
 /*
- * The `epoch` of an encrypted message's content, which its author signs, is a *sharing mark*: twice
- * the members' last choice, and one more if the message announces a bundle. A *choice* is twice its
- * Unix time in seconds, and one more if it allows sharing. Devices adopt the highest choice that
- * they decrypt.
+ * The `epoch` of an encrypted message's content, which its author signs, is a *sharing mark*: two
+ * flags, and above them the members' last choice that the author knew. A *choice* is twice its Unix
+ * time in milliseconds, and one more if it allows sharing.
  */
 #define MARK_ANNOUNCES ((uint64_t)1)
 #define MARK_SHAREABLE ((uint64_t)2)
+#define MARK_CHOICE ((uint64_t)4)
 
 #define BUNDLE_KEY_BYTES ((size_t)((2 * ID_BYTES) + 4))
 #define BUNDLE_HEAD_BYTES (BUNDLE_KEY_BYTES + 2)
@@ -48,7 +48,7 @@ bool bundle_copy_append(struct writer *part, const struct message_history_row *c
 bool bundle_part_read(struct slice bytes, const struct bundle_place *place,
                       struct bundle_part *out_part);
 
-/* Fails unless the user is a member, and has a device. */
+/* Fails unless the user is a member who may read the history, and has a device. */
 struct columba_future *bundle_check(struct columba_secure *secure, const char *conversation,
                                     const char *user);
 /* Writes the part for each device of the user that is in the group. */

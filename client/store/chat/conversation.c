@@ -181,7 +181,7 @@ bool conversation_open(struct columba_store *store, struct columba_future *page,
         .is_request = column_number(statement, at + 17) != 0,
         .role = (enum columba_role)column_number(statement, at + 20),
         .is_encrypted = conversation_encrypts(store, &id),
-        .allows_sharing = column_number(statement, at + 24) % 2 == 1};
+        .allows_sharing = column_number(statement, at + 24) != 0};
     struct slice title =
         title_of(store, column_bytes(statement, at + 2), column_bytes(statement, at + 14),
                  column_bytes(statement, at + 15));

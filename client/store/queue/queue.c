@@ -79,8 +79,7 @@ static enum columba_error_code queue_put(struct columba_store *store,
         if (send->to_user != NULL) {
             direct_know(&store->database, &conversation, send->to_user);
         }
-        number = post_queue(store, &conversation,
-                            sharing_mark(store, &conversation, act, content, arena));
+        number = sharing_queue(store, &conversation, act, content, arena);
         if (parent != NULL) {
             reply_link(store, &conversation, number, *parent);
         }

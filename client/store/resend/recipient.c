@@ -51,7 +51,13 @@ static void delivery_drop(struct recipient *recipient)
 /* The next bundle has its turn meanwhile. */
 static void delivery_defer(struct recipient *recipient)
 {
+    if (recipient->delivery != nullptr) {
+        recipient->turn = recipient->delivery->number - 1;
+    }
     delivery_drop(recipient);
+    if (recipient->retry.failures == 0) {
+        store_changed(recipient->retry.store); /* recipient_is_busy */
+    }
     retry_later(&recipient->retry);
 }
 
@@ -85,12 +91,21 @@ static void bundle_advance(struct recipient *recipient, bool is_last)
                 VALUES(of_number(recipient->delivery->number), of_number(is_last ? 0 : until_ms)));
 }
 
-/* A device that was linked after the announcement has no part, and lacks nothing. */
+/* A device that was linked after the announcement has no part, and lacks nothing. Nor does one
+ * whose sharer has tried again. */
 static void bundle_give_up(struct recipient *recipient, bool tells_user)
 {
     struct columba_store *store = recipient->retry.store;
     database_begin(&store->database, DATABASE_WRITE);
     bundle_advance(recipient, true);
+    sqlite3_stmt *later =
+        database_ask(&store->database,
+                     "SELECT 1 FROM bundle JOIN message USING (number) WHERE conversation = ?1"
+                     " AND id > ?2",
+                     VALUES(of_id(&recipient->delivery->place.conversation),
+                            of_id(&recipient->delivery->place.announcement)));
+    tells_user &= !database_row(&store->database, later);
+    database_enough(later);
     if (database_end(&store->database) != COLUMBA_OK) {
         delivery_defer(recipient);
         return;
@@ -260,7 +275,7 @@ static bool delivery_find(struct recipient *recipient, struct delivery *out)
     for (;;) {
         sqlite3_stmt *next = database_ask(database,
                                           "SELECT number, part, until_ms FROM bundle WHERE"
-                                          " until_ms > 0 ORDER BY number <= ?1, number LIMIT 1",
+                                          " until_ms > 0 ORDER BY number > ?1, number DESC LIMIT 1",
                                           VALUES(of_number(recipient->turn)));
         if (!database_row(database, next)) {
             return false;
@@ -318,6 +333,12 @@ static void delivery_begin(struct retry *retry)
     delivery_ask(recipient, columba_row_get(store->client, &read, nullptr), part_came);
 }
 
+bool recipient_is_busy(const struct columba_store *store)
+{
+    const struct recipient *recipient = &store->recipient;
+    return !recipient->is_idle && recipient->retry.failures + recipient->loader.retry.failures == 0;
+}
+
 void recipient_resume(struct columba_store *store)
 {
     struct recipient *recipient = &store->recipient;
@@ -331,7 +352,7 @@ void recipient_resume(struct columba_store *store)
 void recipient_begin(struct columba_store *store)
 {
     struct recipient *recipient = &store->recipient;
-    *recipient = (struct recipient){.is_begun = store->secure != nullptr};
+    *recipient = (struct recipient){.turn = INT64_MAX, .is_begun = store->secure != nullptr};
     retry_init(&recipient->retry, store, delivery_begin);
     loader_init(&recipient->loader, store);
     recipient->loader.finished = page_finished;

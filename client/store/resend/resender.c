@@ -592,7 +592,7 @@ bool resender_is_busy(struct columba_store *store)
     if (store->inbox.reading != nullptr || store->titles.reading != nullptr ||
         store->backfill.is_woken || store->backfill.loader.reading != nullptr ||
         !list_is_empty(&store->backfill.retry.alarm.link) || resender->round != nullptr ||
-        !store->recipient.is_idle || (resender->has_mail && !resender->is_idle)) {
+        (resender->has_mail && !resender->is_idle)) {
         return true;
     }
     database_begin(&store->database, DATABASE_READ);

@@ -19,7 +19,7 @@ void resender_end(struct columba_store *store);
 void resender_wake(struct columba_store *store);
 /* The store may have caught up, so work that waited for that begins. */
 void resender_resume(struct columba_store *store);
-/* Whether it has yet to ask for something, or to read its mailbox or a bundle. */
+/* Whether it has yet to ask for something, or to read its mailbox. */
 bool resender_is_busy(struct columba_store *store);
 /* As resender_wake, and the mailbox may have news. */
 void resender_note_mail(struct columba_store *store);

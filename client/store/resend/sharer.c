@@ -14,7 +14,6 @@
 #include "client/secure/resend/bundle.h"
 #include "client/store/resend/sharing.h"
 #include "client/store/row.h"
-#include "proto/content.h"
 
 #define ECHO_POLL_MS ((uint64_t)50)
 /* The announcement may have to add many devices, behind other queued messages. */
@@ -32,6 +31,7 @@ struct share {
     uint32_t limit;
     uint64_t announcement; /* its number */
     uint64_t echo_due_ms;
+    uint64_t written_ms; /* Unix time of the announcement or the last part */
     struct bundle_place place;
     struct id before; /* the messages from here on have been looked at */
     uint32_t count;
@@ -43,12 +43,17 @@ static struct share *share_of(struct sequence *sequence)
     return container_of(sequence, struct share, sequence);
 }
 
-/* False: the transaction has failed, and so has the call. */
-static bool transaction_end(struct share *share)
+/* Ends a transaction. False: that has failed, or sharing is forbidden, and the call has failed. */
+static bool permission_check(struct share *share)
 {
     struct database *database = &share->store->database;
+    const bool is_allowed = sharing_is_allowed(database, &share->place.conversation);
     if (database_end(database) != COLUMBA_OK) {
         future_refuse(share->sequence.future, database->error, "%s", database->text);
+    } else if (!is_allowed) {
+        future_refuse(share->sequence.future, ERR_NOT_ALLOWED,
+                      "the members have not allowed sharing: allow it, for the messages that are "
+                      "sent from then on");
     }
     return !share->sequence.future->is_done;
 }
@@ -57,11 +62,10 @@ static bool transaction_end(struct share *share)
 static bool copy_find(struct columba_store *store, const struct post *post,
                       struct message_history_row *out_copy)
 {
-    struct content content;
     arena_reset(&store->scratch);
     return post_row(store, post, &store->scratch, out_copy) && !out_copy->is_deleted &&
-           content_decode(out_copy->content, &content) == COLUMBA_OK &&
-           (content.epoch & MARK_SHAREABLE) != 0 && out_copy->proof.size > 0 &&
+           sharing_covers_row(&store->database, &post->conversation, out_copy) &&
+           out_copy->proof.size > 0 &&
            (out_copy->edited.size == 0 || out_copy->edit_proof.size > 0) &&
            !post_is_over(store, post) && !changes_removal(&store->database, post->number).is_wanted;
 }
@@ -102,7 +106,16 @@ static void part_next(struct sequence *sequence, const struct columba_future *la
 {
     struct share *share = share_of(sequence);
     struct columba_store *store = share->store;
-    share->place.index += last != nullptr;
+    const uint64_t now_ms = client_unix_ms(store->client->core);
+    if (now_ms > share->written_ms + (BUNDLE_PATIENCE_MS / 2)) {
+        future_refuse(sequence->future, ERR_TIMEOUT,
+                      "this device has stood still, so the recipient may have given up: try again");
+        return;
+    }
+    if (last != nullptr) {
+        share->place.index++;
+        share->written_ms = now_ms;
+    }
     if (share->is_last) {
         sequence->future->result_kind = RESULT_SHARED;
         sequence->future->result.shared = share->count;
@@ -124,7 +137,7 @@ static void part_next(struct sequence *sequence, const struct columba_future *la
     COLUMBA_ASSERT(share->count <= share->limit);
     bundle_head_write(&share->place, share->is_last, bytes);
     const struct slice part = slice_of(bytes, BUNDLE_HEAD_BYTES + writer_done(&copies).size);
-    if (transaction_end(share)) {
+    if (permission_check(share)) {
         if (count == 0 && !share->is_last) {
             sequence_pause(sequence, 0, part_next);
         } else {
@@ -135,28 +148,6 @@ static void part_next(struct sequence *sequence, const struct columba_future *la
     arena_clear(&arena);
 }
 
-/* Ends a transaction. False: the call has failed. */
-static bool permission_check(struct share *share)
-{
-    struct database *database = &share->store->database;
-    const struct id *conversation = &share->place.conversation;
-    sqlite3_stmt *row =
-        database_ask(database, "SELECT 1 FROM conversation WHERE id = ?1 AND history = ?2",
-                     VALUES(of_id(conversation), of_number(COLUMBA_HISTORY_FROM_JOINING)));
-    const bool hides_history = database_row(database, row);
-    database_enough(row);
-    const bool is_allowed = sharing_is_allowed(database, conversation);
-    if (transaction_end(share) && (hides_history || !is_allowed)) {
-        future_refuse(share->sequence.future, ERR_NOT_ALLOWED, "%s",
-                      is_allowed ? "new members of this conversation read only from their joining "
-                                   "on: change its setting `history` before you add them"
-                                 : "the members have not allowed sharing: allow it, for the "
-                                   "messages that are sent from then on");
-    }
-    return !share->sequence.future->is_done;
-}
-
-/* A member may forbid sharing until the echo has come. */
 static void echo_await(struct sequence *sequence, const struct columba_future *last)
 {
     (void)last;
@@ -171,10 +162,12 @@ static void echo_await(struct sequence *sequence, const struct columba_future *l
         return;
     }
     if (!is_there) {
-        future_refuse(sequence->future, ERR_CANCELLED, "the message to the group was taken back");
+        future_refuse(sequence->future, ERR_CANCELLED,
+                      "the message to the group was cancelled or deleted");
     } else if (row.proof.size > 0) {
         share->place.announcement = share->before = post.id;
         share->announcement = 0;
+        share->written_ms = message_id_unix_ms(&post.id);
         part_next(sequence, nullptr);
     } else if (post.state == COLUMBA_MESSAGE_FAILED) {
         future_refuse(sequence->future, (enum columba_error)post.failure, "%.*s",

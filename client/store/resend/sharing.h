@@ -20,10 +20,14 @@ enum sharing_act { SHARING_NO_ACT, SHARING_ALLOW, SHARING_FORBID, SHARING_ANNOUN
 /* Inside a transaction: */
 
 bool sharing_is_allowed(struct database *database, const struct id *conversation);
-/* A content that is about to be queued, with its mark. An act that is impossible in this
- * conversation fails the transaction. */
-struct slice sharing_mark(struct columba_store *store, const struct id *conversation,
-                          enum sharing_act act, struct slice content, struct arena *arena);
+/* Whether its author has marked it, and neither it nor its edit was written while sharing was
+ * forbidden. */
+bool sharing_covers_row(struct database *database, const struct id *conversation,
+                        const struct message_history_row *row);
+/* As post_queue, with the content's mark. An act that is impossible in this conversation fails the
+ * transaction. */
+uint64_t sharing_queue(struct columba_store *store, const struct id *conversation,
+                       enum sharing_act act, struct slice content, struct arena *arena);
 /* The message has been stored or changed. */
 void sharing_note(struct columba_store *store, const struct post *post,
                   const struct message_history_row *row);
@@ -35,6 +39,8 @@ enum columba_error_code queue_sharing_act(struct columba_store *store,
 
 void recipient_begin(struct columba_store *store);
 void recipient_end(struct columba_store *store);
+/* Whether it has yet to look for a bundle, or is loading one that gets on. */
+bool recipient_is_busy(const struct columba_store *store);
 /* A bundle may be due, and the store may have caught up. The work begins in a later turn. */
 void recipient_resume(struct columba_store *store);
 

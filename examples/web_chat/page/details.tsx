@@ -60,7 +60,7 @@ function Member({ conversation, user, role, mayManage, mayShare }: MemberProps):
   );
 }
 
-function Group({ entry: { name: conversation, title, encrypted, allowsSharing }, members, chats }: ChatProps): JSX.Element {
+function Group({ entry: { name: conversation, title, encrypted, allowsSharing = false }, members, chats }: ChatProps): JSX.Element {
   const { device, online } = useApp();
   const [settings, setSettings] = useState<Partial<GroupSettings>>({});
   useEffect(() => void (online && device.settings({ conversation }).then(setSettings, console.warn)), [online, members]);

@@ -7,6 +7,7 @@
 #include "node/core/coordinator/members/blocks.h"
 #include "node/core/coordinator/levels.h"
 #include "node/core/coordinator/members/member_row.h"
+#include "node/core/coordinator/members/reading.h"
 #include "node/core/coordinator/read/read_page.h"
 #include "node/core/machine/answer.h"
 #include "node/core/request/begin.h"
@@ -27,8 +28,10 @@ static bool member_row(const struct packed_row *packed, void *out_row)
     struct row_reader reader;
     struct cell cell;
     struct member_row member = member_row_read(packed->row);
-    struct message_member_row row = {
-        .name = member.name, .role = member.role, .joined_at_ms = member.joined_at_ms};
+    struct message_member_row row = {.name = member.name,
+                                     .role = member.role,
+                                     .joined_at_ms = member.joined_at_ms,
+                                     .lacks_history = !reading_is_whole(member.reads)};
     if (packed->clustering.size != ID_BYTES || !member.is_in ||
         !row_reader_init(&reader, packed->row)) {
         return false;

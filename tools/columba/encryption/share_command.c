@@ -28,11 +28,15 @@ static bool choice_send(struct tool *tool, const struct chat_device *device, boo
     }
     const time_t due_s = time(nullptr) + SEND_WAIT_S;
     for (columba_store_status_get(device->store, &status);
-         status.queued > before.waiting && time(nullptr) < due_s;
+         status.queued > status.waiting && time(nullptr) < due_s;
          columba_store_status_get(device->store, &status)) {
         columba_dispatch(tool->client, 100);
     }
-    if (status.queued > before.waiting || status.failed > before.failed) {
+    if (status.waiting > before.waiting) {
+        tool_say(tool, "no other member has a device yet: 'columba chat' tells the group later");
+        return false;
+    }
+    if (status.queued > status.waiting || status.failed > before.failed) {
         tool_say(tool, "the group was not told: 'columba chat' shows the message and the reason");
         return false;
     }

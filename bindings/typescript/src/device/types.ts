@@ -197,7 +197,7 @@ export interface Conversation extends Details {
   /** Absent if it is not set, or not known yet. */
   encryption?: Encryption;
   /** What is written now can be shared with later members: see `allowSharing`. Show it beside the input. */
-  allowsSharing: boolean;
+  allowsSharing?: boolean;
   archived: boolean;
   pinned: boolean;
   markedUnread: boolean;

@@ -61,6 +61,11 @@ size_t reading_close(struct slice windows, uint64_t until, uint8_t out_bytes[REA
     return windows.size;
 }
 
+bool reading_is_whole(struct slice windows)
+{
+    return windows.size <= WINDOW_BYTES && reading_includes(windows, 0);
+}
+
 bool reading_includes(struct slice windows, uint64_t stamp)
 {
     for (size_t at = 0; at + WINDOW_BYTES <= windows.size; at += WINDOW_BYTES) {

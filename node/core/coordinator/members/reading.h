@@ -30,6 +30,8 @@ static inline struct slice reading_nothing(void)
     static const uint8_t window[16];
     return slice_of(window, sizeof(window));
 }
+/* Of a member who is in: nothing is hidden from it. */
+bool reading_is_whole(struct slice windows);
 bool reading_includes(struct slice windows, uint64_t stamp);
 /* From the first window's beginning to the last one's end. False: since ever, and for ever. */
 bool reading_span(struct slice windows, uint64_t *out_from, uint64_t *out_until);

@@ -389,7 +389,8 @@ static void a_conversation_and_its_members_are_told_as_the_node_has_them(void **
 {
     (void)state;
     const struct id garden = id_from(columba_conversation_id("garden"));
-    const struct message_member_row row = {{{1}}, {0}, {{2}}, {{3}}, COLUMBA_ROLE_ADMIN, LARGE(4)};
+    const struct message_member_row row = {{{1}},    {0},  {{2}}, {{3}}, COLUMBA_ROLE_ADMIN,
+                                           LARGE(4), false};
     begin(FAKE_WELL, NULL);
     for (uint32_t i = 0; i < 3; i++) {
         const struct message_conversation its =
@@ -489,10 +490,10 @@ static void each_member_has_marks_of_their_own_which_count_for_earlier_messages_
     const struct id garden = id_from(columba_conversation_id("garden")),
                     earlier = id_from(columba_message_id_make(4000, 0, "bob")),
                     later = id_from(columba_message_id_make(6000, 0, "bob"));
-    const struct message_member_row rows[] = {{{{1}}, {0}, earlier, earlier, 1, 11},
-                                              {{{2}}, {0}, later, earlier, 2, 5500},
-                                              {{{3}}, {0}, later, later, 3, 33},
-                                              {{{4}}, {0}, earlier, earlier, 1, 5500}};
+    const struct message_member_row rows[] = {{{{1}}, {0}, earlier, earlier, 1, 11, false},
+                                              {{{2}}, {0}, later, earlier, 2, 5500, false},
+                                              {{{3}}, {0}, later, later, 3, 33, false},
+                                              {{{4}}, {0}, earlier, earlier, 1, 5500, false}};
     receipted = id_from(id);
     begin(FAKE_WELL, NULL);
     fake_tell(node, &garden, &receipted, slice_of_text("hello"));

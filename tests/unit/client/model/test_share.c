@@ -143,6 +143,54 @@ static void a_newcomer_can_forbid_what_it_has_not_seen_allowed(void)
     assert_false(device_allows_sharing(ann, "club"));
 }
 
+static void a_failed_choice_allows_nothing(void)
+{
+    club_create();
+    device_choose_sharing(cat, "club", true);
+    assert_true(device_allows_sharing(cat, "club"));
+    world_pass(MINUTE_MS);
+    assert_int_equal(device_status(cat).failed, 1);
+    cat_joins();
+    say(cat, "hello");
+    assert_string_equal(history_of(ann), "ann:private|cat:hello|");
+    assert_false(device_allows_sharing(ann, "club") || device_allows_sharing(cat, "club"));
+}
+
+static void nothing_is_shared_that_was_written_while_forbidden(void)
+{
+    club_create();
+    choose(ann, true);
+    const uint64_t number = say(ben, "draft");
+    say(ben, "open");
+    choose(ann, false);
+    assert_int_equal(columba_store_edit(ben->store, number, "secret", 6), COLUMBA_ERROR_OK);
+    world_pass(SECOND_MS);
+    choose(ann, true);
+    device_choose_sharing(ann, "club", false);
+    assert_true(device_allows_sharing(ben, "club"));
+    stepped_pass(5);
+    say(ben, "unaware");
+    choose(ann, true);
+    cat_joins();
+    share(ann, 100);
+    assert_string_equal(history_of(cat), "ben:open|");
+}
+
+static void a_device_that_is_not_in_the_group_can_add_a_member(void)
+{
+    club_create();
+    choose(ann, true);
+    device_close(ben, DEVICE_OFFLINE);
+    device_close(ann, DEVICE_GONE);
+    ann = device_install(ANN, nullptr);
+    world_call("resetting", columba_secure_reset(ann->secure, nullptr));
+    const struct columba_members_change change = {
+        .conversation = "club", .members = &user_names[CAT], .member_count = 1};
+    world_call("adding", columba_secure_add(ann->secure, &change, nullptr));
+    say(ann, "hello");
+    assert_string_equal(history_of(cat), "ann:hello|");
+}
+
 static void the_newest_messages_are_shared_in_many_parts(void)
 {
     static char large[30000] = "large";
@@ -219,12 +267,20 @@ static void what_cannot_be_shared_is_refused_and_tells_nobody(void)
         .by = "ann", .conversation = "club", .members = &user_names[USERS], .member_count = 1};
     world_call("adding", columba_members_add(ann->client, &guest, nullptr));
     assert_int_equal(code_of(device_share(ann, "club", USERS, 10)), COLUMBA_ERROR_STALE_MEMBERS);
-    const struct columba_conversation_change change = {
+    struct columba_conversation_change change = {
         .by = "ann", .conversation = "club", .history = COLUMBA_HISTORY_FROM_JOINING};
     world_call("setting", columba_conversation_set(ann->client, &change, nullptr));
-    world_pass(5 * SECOND_MS);
+    const struct columba_members_change cat_leaves = {
+        .by = "ann", .conversation = "club", .members = &user_names[CAT], .member_count = 1};
+    world_call("removing", columba_members_remove(ann->client, &cat_leaves, nullptr));
+    cat_joins();
+    change.history = COLUMBA_HISTORY_FROM_START;
+    world_call("setting", columba_conversation_set(ann->client, &change, nullptr));
     assert_int_equal(code_of(device_share(ann, "club", CAT, 10)), COLUMBA_ERROR_NOT_ALLOWED);
     assert_int_equal(found_count(ben, SHARING_TEXT), 1);
+    world_call("removing", columba_members_remove(ann->client, &cat_leaves, nullptr));
+    cat_joins();
+    assert_int_equal(share(ann, 10), 1);
 }
 
 static void closing_cancels_a_share(void)
@@ -244,6 +300,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         SCENE(only_what_was_written_while_allowed_is_shared),
         SCENE(a_newcomer_can_forbid_what_it_has_not_seen_allowed),
+        SCENE(a_failed_choice_allows_nothing),
+        SCENE(nothing_is_shared_that_was_written_while_forbidden),
+        SCENE(a_device_that_is_not_in_the_group_can_add_a_member),
         SCENE(the_newest_messages_are_shared_in_many_parts),
         SCENE(changes_apply_before_and_after_the_newcomer_has_loaded),
         SCENE(an_author_may_have_left_and_reset),

@@ -155,7 +155,7 @@ static void a_file_of_format_12_keeps_its_state_until_the_inbox_corrects_it(void
     membership_tell(HAPPENED_LEFT, 2);
     device_closes();
     file_do("DROP TRIGGER wanted_gone; DROP TABLE wanted; DROP TABLE approval;"
-            "DROP TABLE bundle; ALTER TABLE conversation DROP COLUMN sharing;"
+            "DROP TABLE bundle; DROP TABLE choice; ALTER TABLE conversation DROP COLUMN allowing;"
             "DROP TABLE snapshot; ALTER TABLE archive DROP COLUMN needs_hidings;"
             "ALTER TABLE message DROP COLUMN is_owed;"
             "ALTER TABLE conversation DROP COLUMN recreation;"
