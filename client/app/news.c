@@ -160,9 +160,15 @@ static bool start_is_over(struct columba_app *app)
     if (desk->has_started) {
         return true;
     }
-    if (!archive_settle(app->parts.store->archive) ||
-        (store_is_caught_up(app->parts.store) && recipient_is_busy(app->parts.store))) {
+    struct columba_store *store = app->parts.store;
+    if (!archive_settle(store->archive)) {
         return false;
+    }
+    if (store_is_caught_up(store)) {
+        resender_resume(store); /* no page of the session says that the device was linked */
+        if (recipient_is_busy(store)) {
+            return false;
+        }
     }
     desk->has_started = !resender_is_busy(app->parts.store);
     if (!desk->has_started && list_is_empty(&desk->patience.link)) {

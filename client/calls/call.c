@@ -453,6 +453,7 @@ bool call_content_encode(struct columba_future *future, const struct call_conten
         .type = from->type != 0 ? from->type : COLUMBA_TYPE_TEXT,
         .created_at_ms =
             from->created_at_ms != 0 ? from->created_at_ms : message_id_unix_ms(&from->message),
+        .epoch = from->epoch,
         .body = slice_of(from->body, from->body_bytes),
         .media_url = slice_of_text(from->media_url != NULL ? from->media_url : ""),
     };

@@ -484,6 +484,7 @@ struct call_content {
     size_t body_bytes;
     const char *media_url;
     uint64_t created_at_ms;
+    uint64_t epoch;
     const struct columba_envelope *envelope; /* NULL: none */
     uint8_t type;
     bool is_plain; /* not sealed yet: call_content_seal */
@@ -651,6 +652,10 @@ struct columba_session *secure_session_begin(struct columba_secure *secure, stru
 struct columba_future *secure_send_content(struct columba_secure *secure, const char *conversation,
                                            const struct id *message, struct slice content,
                                            uint32_t move_after_ms);
+/* columba_secure_edit, with a sharing mark (secure/resend/bundle.h). */
+struct columba_future *secure_edit(struct columba_secure *secure,
+                                   const struct columba_message_edit *given, uint64_t mark,
+                                   const struct columba_call *call);
 /* Opens a message that was read by itself, and whose content is encrypted for devices.
  * `out_content` is then in the future's memory; empty: this device cannot read it. */
 struct columba_future *secure_open_content(struct columba_secure *secure,

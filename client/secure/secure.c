@@ -954,8 +954,15 @@ struct columba_future *columba_secure_send(struct columba_secure *secure,
 }
 
 struct columba_future *columba_secure_edit(struct columba_secure *secure,
-                                           const struct columba_message_edit *given,
+                                           const struct columba_message_edit *edit,
                                            const struct columba_call *call)
+{
+    return secure_edit(secure, edit, 0, call);
+}
+
+struct columba_future *secure_edit(struct columba_secure *secure,
+                                   const struct columba_message_edit *given, uint64_t mark,
+                                   const struct columba_call *call)
 {
     struct columba_future *future = call_begin_own(secure == NULL ? NULL : secure->client, call);
     struct columba_message_edit edit;
@@ -970,6 +977,7 @@ struct columba_future *columba_secure_edit(struct columba_secure *secure,
                                          .body_bytes = edit.body_bytes,
                                          .media_url = edit.media_url,
                                          .created_at_ms = edit.edited_at_ms,
+                                         .epoch = mark,
                                          .envelope = edit.envelope,
                                          .type = edit.type,
                                          .use = SEAL_USE_EDIT};

@@ -4,6 +4,7 @@
 #include "client/store/chat/chat.h"
 #include "client/store/follower.h"
 #include "client/store/internal.h"
+#include "client/store/resend/sharing.h"
 #include "client/store/queue/forgotten.h"
 #include "client/store/queue/queued_file.h"
 #include "client/store/queue/waiting.h"
@@ -172,6 +173,7 @@ struct change_target {
     struct columba_id message;
     struct columba_id change;
     enum way way;
+    uint64_t mark;
     char conversation[COLUMBA_NAME_MAX_BYTES + 1];
     struct columba_stored_message shown;
 };
@@ -189,6 +191,7 @@ static bool target_find(struct sender *sender, struct columba_future *desk,
     out_target->message = id_out(&post.id);
     out_target->change = id_out(&sender->change.id);
     out_target->way = way_of(store, &post, &sender->change);
+    out_target->mark = sharing_edit_mark(&store->database, &post.conversation);
     return name_find(store, &post.conversation, out_target->conversation);
 }
 
@@ -208,7 +211,7 @@ static struct columba_future *edit_send(struct sender *sender, const struct chan
         .envelope = &envelope,
         .body = sender->change.value.size > 0 ? sender->change.value.data : NULL,
         .body_bytes = sender->change.value.size};
-    return target->way == WAY_SEALED ? columba_secure_edit(sender->store->secure, &edit, NULL)
+    return target->way == WAY_SEALED ? secure_edit(sender->store->secure, &edit, target->mark, NULL)
                                      : columba_edit(sender->store->client, &edit, NULL);
 }
 

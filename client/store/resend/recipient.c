@@ -31,6 +31,7 @@ struct delivery {
     uint8_t key[BUNDLE_KEY_BYTES];
     uint8_t sharer_key[ROSTER_KEY_BYTES];
     char sharer[COLUMBA_NAME_MAX_BYTES + 1];
+    bool has_older;  /* another bundle is open */
     bool is_overdue; /* before it was asked for */
     struct bundle_part part;
     uint64_t pending; /* a bit for each verified copy that is still to be stored */
@@ -48,13 +49,18 @@ static void delivery_drop(struct recipient *recipient)
     }
 }
 
-/* The next bundle has its turn meanwhile. */
+/* The next bundle has its turn meanwhile. The pause comes when all have had theirs. */
 static void delivery_defer(struct recipient *recipient)
 {
+    const bool is_oldest = recipient->delivery == nullptr || !recipient->delivery->has_older;
     if (recipient->delivery != nullptr) {
         recipient->turn = recipient->delivery->number - 1;
     }
     delivery_drop(recipient);
+    if (!is_oldest) {
+        alarm_set(recipient->retry.store->client, &recipient->retry.alarm, 0);
+        return;
+    }
     if (recipient->retry.failures == 0) {
         store_changed(recipient->retry.store); /* recipient_is_busy */
     }
@@ -273,16 +279,19 @@ static bool delivery_find(struct recipient *recipient, struct delivery *out)
     struct content content;
     struct post post;
     for (;;) {
-        sqlite3_stmt *next = database_ask(database,
-                                          "SELECT number, part, until_ms FROM bundle WHERE"
-                                          " until_ms > 0 ORDER BY number > ?1, number DESC LIMIT 1",
-                                          VALUES(of_number(recipient->turn)));
+        sqlite3_stmt *next =
+            database_ask(database,
+                         "SELECT number, part, until_ms, number > (SELECT min(number)"
+                         " FROM bundle WHERE until_ms > 0) FROM bundle WHERE"
+                         " until_ms > 0 ORDER BY number > ?1, number DESC LIMIT 1",
+                         VALUES(of_number(recipient->turn)));
         if (!database_row(database, next)) {
             return false;
         }
         recipient->turn = out->number = column_number(next, 0);
         out->place.index = (uint32_t)column_number(next, 1);
         out->is_overdue = column_number(next, 2) < client_unix_ms(store->client->core);
+        out->has_older = column_number(next, 3) != 0;
         database_enough(next);
         if (post_of_number(store, out->number, &post) &&
             post_row(store, &post, &store->scratch, &row) && proof_key(row.proof).size > 0 &&
@@ -316,7 +325,8 @@ static void delivery_begin(struct retry *retry)
     database_begin(&store->database, DATABASE_WRITE);
     const bool is_found = delivery_find(recipient, delivery);
     if (database_end(&store->database) != COLUMBA_OK) {
-        delivery_defer(recipient);
+        delivery_drop(recipient);
+        retry_later(retry);
         return;
     }
     recipient->is_idle = !is_found;
@@ -344,7 +354,8 @@ void recipient_resume(struct columba_store *store)
     struct recipient *recipient = &store->recipient;
     const bool backs_off =
         recipient->retry.failures > 0 && !list_is_empty(&recipient->retry.alarm.link);
-    if (recipient->is_begun && !recipient->is_idle && !backs_off) {
+    if (recipient->is_begun && !recipient->is_idle && recipient->delivery == nullptr &&
+        !backs_off) {
         alarm_set(store->client, &recipient->retry.alarm, 0);
     }
 }

@@ -579,7 +579,7 @@ void resender_resume(struct columba_store *store)
     struct resender *resender = &store->resender;
     const bool backs_off =
         resender->retry.failures > 0 && !list_is_empty(&resender->retry.alarm.link);
-    if (resender->is_begun && !resender->is_idle && !backs_off) {
+    if (resender->is_begun && !resender->is_idle && resender->round == nullptr && !backs_off) {
         alarm_set(store->client, &resender->retry.alarm, 0);
     }
     recipient_resume(store);

@@ -29,11 +29,15 @@ bool sharing_is_allowed(struct database *database, const struct id *conversation
 
 /* Only a choice that is later than the one which the author knew counts. So clocks that differ
  * cannot exclude a message. */
+static bool is_forbidding(uint64_t choice, uint64_t mark)
+{
+    return choice % 2 == 0 && choice > mark / MARK_CHOICE;
+}
+
 static bool was_forbidden_at(struct database *database, const struct id *conversation,
                              uint64_t mark, uint64_t unix_ms)
 {
-    const uint64_t choice = choice_at(database, conversation, unix_ms);
-    return choice % 2 == 0 && choice > mark / MARK_CHOICE;
+    return is_forbidding(choice_at(database, conversation, unix_ms), mark);
 }
 
 bool sharing_covers_row(struct database *database, const struct id *conversation,
@@ -46,7 +50,13 @@ bool sharing_covers_row(struct database *database, const struct id *conversation
            !was_forbidden_at(database, conversation, content.epoch,
                              message_id_unix_ms(&row->message)) &&
            (content_decode(row->edited, &edit) != COLUMBA_OK ||
-            !was_forbidden_at(database, conversation, content.epoch, edit.created_at_ms));
+            (!is_forbidding(edit.epoch / MARK_CHOICE, content.epoch) &&
+             !was_forbidden_at(database, conversation, content.epoch, edit.created_at_ms)));
+}
+
+uint64_t sharing_edit_mark(struct database *database, const struct id *conversation)
+{
+    return choice_at(database, conversation, TIME_MAX_MS) * MARK_CHOICE;
 }
 
 static uint64_t mark_make(struct columba_store *store, const struct id *conversation,
@@ -57,11 +67,13 @@ static uint64_t mark_make(struct columba_store *store, const struct id *conversa
         return (last * MARK_CHOICE) + (act == SHARING_ANNOUNCE ? MARK_ANNOUNCES : 0) +
                (sharing_is_allowed(&store->database, conversation) ? MARK_SHAREABLE : 0);
     }
-    /* By the clock, it also replaces earlier choices that this device has not seen. */
+    /* By the clock, it also replaces earlier choices that this device has not seen. Forbidding
+     * takes the next millisecond, to replace an own choice that is still queued. */
+    (void)library_now(store->client);
     const uint64_t now_ms = client_unix_ms(store->client->core);
     const uint64_t choice = 2 * (now_ms > last / 2 ? now_ms : (last / 2) + 1);
     return act == SHARING_ALLOW ? ((choice + 1) * MARK_CHOICE) + MARK_SHAREABLE
-                                : choice * MARK_CHOICE;
+                                : (choice + 2) * MARK_CHOICE;
 }
 
 uint64_t sharing_queue(struct columba_store *store, const struct id *conversation,
@@ -120,6 +132,10 @@ void sharing_note(struct columba_store *store, const struct post *post,
                     "UPDATE conversation SET allowing = 0, version = version + 1"
                     " WHERE id = ?1 AND allowing = ?2",
                     VALUES(of_id(&post->conversation), of_number(post->number)));
+    }
+    if (post->is_sealed && row->edit_proof.size > 0 &&
+        content_decode(row->edited, &content) == COLUMBA_OK) {
+        choice_adopt(store, post, content.epoch / MARK_CHOICE);
     }
     if (!post->is_sealed || row->is_deleted ||
         content_decode(row->content, &content) != COLUMBA_OK ||

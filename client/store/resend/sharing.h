@@ -24,6 +24,9 @@ bool sharing_is_allowed(struct database *database, const struct id *conversation
  * forbidden. */
 bool sharing_covers_row(struct database *database, const struct id *conversation,
                         const struct message_history_row *row);
+/* An edit carries the last choice too, so that whoever has the edit knows what it was made under.
+ */
+uint64_t sharing_edit_mark(struct database *database, const struct id *conversation);
 /* As post_queue, with the content's mark. An act that is impossible in this conversation fails the
  * transaction. */
 uint64_t sharing_queue(struct columba_store *store, const struct id *conversation,

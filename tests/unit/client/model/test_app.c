@@ -370,6 +370,24 @@ static void only_the_right_key_recovers_and_replaces_the_lost_device(void)
     assert_non_null(news_of(&ben, COLUMBA_NEWS_STOPPED));
 }
 
+static void synced_follows_a_recovery_at_once(void)
+{
+    char key[COLUMBA_RECOVERY_KEY_TEXT_BYTES];
+    chat_begin();
+    world_call("backing up", columba_app_back_up(ben.app));
+    assert_int_equal(columba_archive_key(parts_of(&ben)->store, key), COLUMBA_ERROR_OK);
+    phone_close(&ben);
+    phone_open(&tablet);
+    assert_non_null(news_of(&tablet, COLUMBA_NEWS_NEEDS_LINK));
+    world_call("recovering", columba_app_recover(tablet.app, key));
+    const uint64_t start_ms = world_now_ms();
+    for (const struct columba_news *news = nullptr;
+         news == nullptr || news->kind != COLUMBA_NEWS_SYNCED; world_pass(10)) {
+        news = columba_app_next(tablet.app, 0);
+    }
+    assert_in_range(world_now_ms() - start_ms, 0, 2 * SECOND_MS);
+}
+
 static void a_reset_stops_the_lost_device(void)
 {
     chat_begin();
@@ -518,6 +536,7 @@ int main(void)
         SCENE(the_first_synced_waits_for_the_history),
         SCENE(a_wrong_code_links_nothing),
         SCENE(only_the_right_key_recovers_and_replaces_the_lost_device),
+        SCENE(synced_follows_a_recovery_at_once),
         SCENE(a_reset_stops_the_lost_device),
         SCENE(a_deletion_during_a_recovery_holds),
         SCENE(a_linked_device_recovers_without_removing_the_others),

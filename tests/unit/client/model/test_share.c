@@ -176,6 +176,36 @@ static void nothing_is_shared_that_was_written_while_forbidden(void)
     assert_string_equal(history_of(cat), "ben:open|");
 }
 
+static void forbidding_wins_over_a_queued_or_unseen_choice(void)
+{
+    club_create();
+    device_choose_sharing(ann, "club", true);
+    choose(ann, false);
+    assert_false(device_allows_sharing(ann, "club") || device_allows_sharing(ben, "club"));
+    device_choose_sharing(ben, "club", true);
+    stepped_pass(SECOND_MS); /* no device runs */
+    choose(ann, false);
+    assert_false(device_allows_sharing(ann, "club") || device_allows_sharing(ben, "club"));
+}
+
+static void an_edit_tells_a_sharer_of_a_choice_that_was_deleted(void)
+{
+    club_create();
+    choose(ann, true);
+    const uint64_t number = say(ann, "draft");
+    device_close(ben, DEVICE_OFFLINE);
+    choose(ann, false);
+    assert_int_equal(columba_store_edit(ann->store, number, "secret", 6), COLUMBA_ERROR_OK);
+    assert_int_equal(columba_store_delete(ann->store, number + 1, false), COLUMBA_ERROR_OK);
+    world_pass(SECOND_MS);
+    choose(ann, true);
+    say(ann, "open");
+    device_open(ben);
+    cat_joins();
+    share(ben, 100);
+    assert_string_equal(history_of(cat), "ann:open|");
+}
+
 static void a_device_that_is_not_in_the_group_can_add_a_member(void)
 {
     club_create();
@@ -302,6 +332,8 @@ int main(void)
         SCENE(a_newcomer_can_forbid_what_it_has_not_seen_allowed),
         SCENE(a_failed_choice_allows_nothing),
         SCENE(nothing_is_shared_that_was_written_while_forbidden),
+        SCENE(forbidding_wins_over_a_queued_or_unseen_choice),
+        SCENE(an_edit_tells_a_sharer_of_a_choice_that_was_deleted),
         SCENE(a_device_that_is_not_in_the_group_can_add_a_member),
         SCENE(the_newest_messages_are_shared_in_many_parts),
         SCENE(changes_apply_before_and_after_the_newcomer_has_loaded),
