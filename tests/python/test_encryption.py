@@ -107,6 +107,7 @@ def test_a_newcomer_gets_shared_messages_and_their_files(device, room, tmp_path)
     (tmp_path / "map").write_bytes(b"north")
     say(ann, room, "the map", media_url=ann.upload(tmp_path / "map", conversation=room))
     ann.add_members(room, [cy.user])
+    assert [ben.receive(60).text for _ in range(3)] == ["private", "shareable", "the map"]
     assert ben.share_history(room, cy.user, limit=1, text="for Cy") == 1
     assert cy.receive(60).text == "for Cy"
     assert [entry.allows_sharing for entry in cy.inbox()] == [True]
