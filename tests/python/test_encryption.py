@@ -113,7 +113,8 @@ def test_a_newcomer_gets_shared_messages_and_their_files(device, room, tmp_path)
     assert [entry.allows_sharing for entry in cy.inbox()] == [True]
     shared = next(message for view in cy.watch(room, timeout=60) for message in view.messages
                   if message.text == "the map")
-    assert (shared.sender, cy.download(shared, tmp_path / "cy").read_bytes()) == (ann.user, b"north")
+    assert shared.sender == ann.user
+    assert cy.download(shared, tmp_path / "cy").read_bytes() == b"north"
     assert [text for text in texts(cy, room) if text] == ["the map", "for Cy"]
 
 

@@ -56,7 +56,7 @@ class Device:
         self.folder = Path(work, self.name)
         self.folder.mkdir()
         self.responses: dict[int, Any] = {}
-        # It has no session then. It shares its user's identity, so it can still read and write rows.
+        # It has no session then, but its user's identity still reads and writes rows.
         self.is_removed = False
         self.open()
 

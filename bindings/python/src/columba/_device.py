@@ -328,7 +328,7 @@ class BaseDevice(Encryption, Profiles, Reporting):
         share = struct("history_share", conversation=conversation, user=user, limit=limit,
                        text=text)
         return await self._driver.result(lib.columba_store_share_history(self._store, share),
-                                         lib.columba_future_shared)
+                                         lambda future: int(lib.columba_future_shared(future)))
 
     @operation
     async def allow_plain(self, conversation: str, allowed: bool = True) -> None:

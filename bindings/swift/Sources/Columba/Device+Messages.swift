@@ -104,9 +104,12 @@ extension Device {
         try await session.call("allowSharing", ["conversation": conversation, "allowed": allowed, "text": text])
     }
 
-    /// Tells the group with `text`, and gives the user up to `limit` of the newest shareable messages. Returns how many.
+    /// Tells the group with `text`, and gives the user up to `limit` of the newest shareable messages.
+    /// Returns how many.
     @discardableResult
-    public func shareHistory(of conversation: String, with user: String, limit: Int, text: String? = nil) async throws -> Int {
+    public func shareHistory(
+        of conversation: String, with user: String, limit: Int, text: String? = nil
+    ) async throws -> Int {
         let arguments: Arguments = ["conversation": conversation, "user": user, "limit": limit, "text": text]
         return try await session.call("shareHistory", arguments).decode("result", "count")
     }
