@@ -15,7 +15,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-#include <unistd.h>
 
 #include "tools/columba/encryption/secure_device.h"
 
@@ -344,7 +343,7 @@ static bool device_has_keys(struct tool *tool, const char *device)
     return has_keys;
 }
 
-/* A reset ends every other device for good, so it must not be made by a new one beside the device
+/* A reset permanently unlinks every other device. A new default device would thus unlink that
  * of `chat` and `archive`. False: said. */
 static bool survivor_choose(struct tool *tool, struct secure_options *options)
 {

@@ -60,17 +60,18 @@ struct columba_secure *command_secure(struct tool *tool, const char *user, const
                                       .user = user,
                                       .device = name,
                                       .flags = COLUMBA_SECURE_PLAIN_FILE};
-    struct columba_secure *secure = NULL;
-    const bool may_open = store_secret_require(tool, open.path);
-    while (may_open && !secure) {
+    if (!store_secret_require(tool, open.path)) {
+        free(store);
+        free(path);
+        return NULL;
+    }
+    struct columba_secure *secure;
+    do {
         open.store_key = tool->secret.key;
         open.passphrase = tool->secret.passphrase;
         secure = columba_secure_open(tool->client, &open, &error);
-        if (!secure && !store_secret_ask(tool, &error)) {
-            break;
-        }
-    }
-    if (may_open && !secure) {
+    } while (!secure && store_secret_ask(tool, &error));
+    if (!secure) {
         tool_say_error(tool, "opening this device's keys", &error);
         if (error.code == COLUMBA_ERROR_IN_USE) {
             tool_say(tool, "quit the program that is using this device (perhaps a chat), or give "

@@ -13,6 +13,14 @@ static const char *scene_folder;
 /* Closes every client that a scene may have left open. */
 static void (*scene_cleanup)(void);
 
+/* Awaits the future, and destroys it. */
+static inline enum columba_error_code code_of(struct columba_future *future)
+{
+    const enum columba_error_code code = world_await(future)->code;
+    columba_future_destroy(future);
+    return code;
+}
+
 static inline void scene_run(void **state)
 {
     void (*const *scene)(void) = *state;

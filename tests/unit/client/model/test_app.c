@@ -99,13 +99,6 @@ static const char *history_of(const struct phone *phone)
     return text;
 }
 
-static enum columba_error_code code_of(struct columba_future *future)
-{
-    const enum columba_error_code code = world_await(future)->code;
-    columba_future_destroy(future);
-    return code;
-}
-
 static size_t device_count(const struct phone *phone)
 {
     struct columba_future *future = columba_secure_person(parts_of(phone)->keys, "ben", nullptr);

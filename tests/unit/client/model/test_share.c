@@ -69,13 +69,6 @@ static uint32_t share(const struct device *device, uint32_t limit)
     return count;
 }
 
-static enum columba_error_code code_of(struct columba_future *future)
-{
-    const enum columba_error_code code = world_await(future)->code;
-    columba_future_destroy(future);
-    return code;
-}
-
 /* The readable texts, oldest first, without those about sharing. */
 static const char *history_of(const struct device *device)
 {
