@@ -395,10 +395,10 @@ struct device {
         uint8_t key[CHANGE_KEY_BYTES]; /* of the commit that is looked for */
         uint64_t newest;               /* the epoch that our last commit ended */
         uint64_t connections;
-        bool is_marked;   /* by this check */
-        bool was_seen;    /* by any member, ever */
-        bool is_deserted; /* none of the group's devices is still linked: enter.c */
-        bool is_astray;   /* the nodes' group is another one than ours, and stays so */
+        bool is_marked; /* by this check */
+        bool was_seen;  /* by any member, ever */
+        bool is_open;   /* a newcomer need not wait for the group's devices: enter.c */
+        bool is_astray; /* the nodes' group is another one than ours, and stays so */
         uint8_t mark[ID_BYTES];
         struct columba_row_column column;
         task_step checked;

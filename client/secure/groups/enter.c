@@ -6,6 +6,7 @@
 #include "client/secure/file.h"
 #include "client/secure/groups/unvouched.h"
 #include "client/secure/refusal.h"
+#include "proto/pair.h"
 
 /* Changes are looked at, newest first, to find the one that counts: of those that lost their epoch
  * there may be any number. Pages that never end are ended by the task's memory, or its time. */
@@ -202,6 +203,21 @@ static enum mls_error draft_join(struct device *device, struct slice info,
     return is_welcome ? MLS_OK : MLS_ERR_NOT_A_MEMBER;
 }
 
+/* Nobody can be removed from a direct conversation, so only a device that the newcomer would have
+ * to add for the other user is in doubt. */
+static bool pair_is_whole(struct device *device)
+{
+    struct names users, lacking;
+    device->group = device->draft;
+    const bool is_whole =
+        pair_is_named(slice_of_text(device_task(device)->conversation)) &&
+        group_users(device, &users) && users.count == 2 &&
+        known_lacking(device, &users, &lacking) &&
+        lacking.count == (names_have(&lacking, slice_of_text(device->user)) ? 1 : 0);
+    device->group = NULL;
+    return is_whole;
+}
+
 /* After a restore the nodes may list a member who was removed. Only the group's devices know, so a
  * newcomer waits for them, unless their users have removed them all. */
 static void insiders_looked(struct device *device)
@@ -215,11 +231,15 @@ static void insiders_looked(struct device *device)
             return;
         }
     }
+    const bool must_wait = has_insider && !pair_is_whole(device);
+    if (device->is_over) {
+        return;
+    }
     draft_drop(device);
-    if (has_insider) {
+    if (must_wait) {
         device->returned(device);
     } else {
-        device->setback.is_deserted = true;
+        device->setback.is_open = true;
         change_read(device, device->places[device->place], info_told);
     }
 }
@@ -265,7 +285,7 @@ static void info_read(struct device *device, struct slice info)
         device->returned(device);
         return;
     }
-    if (is_new && device->setback.was_seen && !device->setback.is_deserted) {
+    if (is_new && device->setback.was_seen && !device->setback.is_open) {
         mls_commit_bundle_clear(&bundle);
         insiders_look(device);
         return;

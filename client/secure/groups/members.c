@@ -440,6 +440,17 @@ static void noticer_found(struct device *device)
     }
 }
 
+/* A restore may have lost the welcome, and left this device's place in the group. */
+static void welcome_looked(struct device *device)
+{
+    if (device->group == NULL) {
+        device->may_be_invited = true;
+        group_return(device, noticer_found);
+    } else {
+        noticer_found(device);
+    }
+}
+
 /* A welcome is otherwise taken only with a message, and the typist may be unable to send one. */
 void members_notice(struct device *device)
 {
@@ -447,7 +458,7 @@ void members_notice(struct device *device)
         return;
     }
     if (device->group == NULL) {
-        group_find(device, noticer_found);
+        group_find(device, welcome_looked);
     } else {
         noticer_found(device);
     }

@@ -143,12 +143,16 @@ static void failures_print(const struct device *device, const struct chat *chat)
 static struct columba_members_change change_of(const struct device *by, const struct chat *chat,
                                                unsigned user);
 
-/* Limit 5. The message is still owed to everybody. */
+/* Limit 5. The message or edit is still owed to everybody. */
 static void returns_confirm(const struct device *device, const struct chat *chat)
 {
-    struct columba_list *list = columba_store_messages(device->store, chat->name, 1);
+    struct columba_list *list = columba_store_messages(device->store, chat->name, NOTES_MAX);
     columba_list_update(list, nullptr);
-    const struct columba_stored_message *row = columba_list_message(list, 0);
+    const struct columba_stored_message *row = nullptr;
+    for (size_t i = 0; row == nullptr && i < columba_list_count(list); i++) {
+        row = columba_list_message(list, i);
+        row = row->failure == COLUMBA_ERROR_NOT_ALLOWED ? row : nullptr;
+    }
     for (unsigned user = 0; row != nullptr && user < USERS; user++) {
         char words[64];
         snprintf(words, sizeof words, "a removed device of %s could", user_names[user]);

@@ -72,6 +72,17 @@ static void a_restored_phone_adds_a_new_device(void)
     ann_lets_in(ann, ben);
 }
 
+static struct device *laptop_link(const struct device *sponsor)
+{
+    struct device *laptop = device_install(sponsor->user, nullptr);
+    struct columba_future *own = columba_secure_person(laptop->secure, nullptr, nullptr);
+    assert_int_equal(world_await(own)->code, COLUMBA_ERROR_OK);
+    world_call("linking", columba_secure_link(sponsor->secure, laptop->name,
+                                              columba_future_secure_person(own)->digits, nullptr));
+    columba_future_destroy(own);
+    return laptop;
+}
+
 /* Ann's laptop is the only device left in the group, and has had no message there. */
 static void a_device_that_has_not_taken_its_welcome_adds_one(void)
 {
@@ -79,12 +90,7 @@ static void a_device_that_has_not_taken_its_welcome_adds_one(void)
     device_close(club_loses_commit(ann), DEVICE_GONE);
     device_open(ann);
     say(ann);
-    struct device *laptop = device_install(ANN, nullptr);
-    struct columba_future *own = columba_secure_person(laptop->secure, nullptr, nullptr);
-    assert_int_equal(world_await(own)->code, COLUMBA_ERROR_OK);
-    world_call("linking", columba_secure_link(ann->secure, laptop->name,
-                                              columba_future_secure_person(own)->digits, nullptr));
-    columba_future_destroy(own);
+    struct device *laptop = laptop_link(ann);
     device_close(laptop, DEVICE_OFFLINE);
     device_close(ann, DEVICE_GONE);
     const struct device *ben = device_install(BEN, nullptr);
@@ -106,6 +112,80 @@ static void a_group_without_a_linked_device_is_joined(void)
     }
     say(device);
     assert_queued(device, 0);
+}
+
+/* The restore loses the group with Ben's welcome. Ann gives the group back, and is then replaced.
+ */
+static struct device *ann_is_replaced(const struct columba_message_send *send)
+{
+    struct device *ann = device_install(ANN, nullptr);
+    world_back_up();
+    uint64_t number = 0;
+    for (unsigned round = 0; round < 2; round++) {
+        assert_int_equal(columba_store_send(ann->store, send, &number), COLUMBA_ERROR_OK);
+        world_pass(MINUTE_MS);
+        assert_queued(ann, 0);
+        if (round == 0) {
+            device_close(ann, DEVICE_OFFLINE);
+            world_restore();
+            device_open(ann);
+        }
+    }
+    assert_int_equal(columba_store_delete(ann->store, number, false), COLUMBA_ERROR_OK);
+    world_pass(MINUTE_MS);
+    device_close(ann, DEVICE_GONE);
+    ann = device_install(ANN, nullptr);
+    world_call("resetting", columba_secure_reset(ann->secure, nullptr));
+    assert_int_equal(columba_store_send(ann->store, send, nullptr), COLUMBA_ERROR_OK);
+    world_pass(MINUTE_MS);
+    return ann;
+}
+
+static void a_device_whose_welcome_is_lost_adds_one(void)
+{
+    const struct columba_conversation_new create = {
+        .name = "club", .by = "ben", .members = user_names, .member_count = 2};
+    const struct columba_message_send send = {.to = "club", .body = "hello", .body_bytes = 5};
+    struct device *ben = device_install(BEN, nullptr);
+    world_call("creating", columba_conversation_create(ben->client, &create, nullptr));
+    device_close(ben, DEVICE_OFFLINE);
+    const struct device *ann = ann_is_replaced(&send);
+    assert_queued(ann, 1);
+    device_open(ben);
+    world_pass(6 * MINUTE_MS);
+    assert_queued(ann, 0);
+}
+
+static void a_direct_conversation_that_lacks_no_device_is_joined(void)
+{
+    const struct columba_message_send send = {.to_user = "ben", .body = "hello", .body_bytes = 5};
+    device_close(device_install(BEN, nullptr), DEVICE_OFFLINE);
+    assert_queued(ann_is_replaced(&send), 0);
+}
+
+/* The nodes list Ben's laptop again, which only his and Ann's old devices know to be unlinked. */
+static void a_direct_conversation_with_a_doubtful_device_waits(void)
+{
+    const struct columba_message_send send = {.to_user = "ben", .body = "hello", .body_bytes = 5};
+    struct device *ben = device_install(BEN, nullptr), *ann = device_install(ANN, nullptr);
+    struct device *laptop = laptop_link(ben);
+    device_close(laptop, DEVICE_UNLINKED);
+    world_back_up();
+    world_call("unlinking", columba_secure_unlink(ben->secure, laptop->name, nullptr));
+    device_close(ben, DEVICE_OFFLINE);
+    assert_int_equal(columba_store_send(ann->store, &send, nullptr), COLUMBA_ERROR_OK);
+    world_pass(MINUTE_MS);
+    device_close(ann, DEVICE_OFFLINE);
+    world_restore();
+    device_open(ann);
+    assert_int_equal(columba_store_send(ann->store, &send, nullptr), COLUMBA_ERROR_OK);
+    world_pass(MINUTE_MS);
+    device_close(ann, DEVICE_GONE);
+    ann = device_install(ANN, nullptr);
+    world_call("resetting", columba_secure_reset(ann->secure, nullptr));
+    assert_int_equal(columba_store_send(ann->store, &send, nullptr), COLUMBA_ERROR_OK);
+    world_pass(MINUTE_MS);
+    assert_queued(ann, 1);
 }
 
 /* A world needs a process of its own. */
@@ -136,5 +216,8 @@ int main(void)
     all_pass &= SCENE_PASSES(a_restored_phone_adds_a_new_device);
     all_pass &= SCENE_PASSES(a_device_that_has_not_taken_its_welcome_adds_one);
     all_pass &= SCENE_PASSES(a_group_without_a_linked_device_is_joined);
+    all_pass &= SCENE_PASSES(a_device_whose_welcome_is_lost_adds_one);
+    all_pass &= SCENE_PASSES(a_direct_conversation_that_lacks_no_device_is_joined);
+    all_pass &= SCENE_PASSES(a_direct_conversation_with_a_doubtful_device_waits);
     return all_pass ? EXIT_SUCCESS : EXIT_FAILURE;
 }
