@@ -16,5 +16,5 @@ const char *message_type_name(uint32_t type)
 bool message_is_told(uint32_t type)
 {
     return type == MESSAGE_OUTBOX_DONE || type == MESSAGE_TELL || type == MESSAGE_NEWS ||
-           type == MESSAGE_RELAYED;
+           type == MESSAGE_RELAYED || type == MESSAGE_DEAD_RUN;
 }

@@ -36,6 +36,7 @@
     X(LOGS_READ, 85, logs_read, LogsRead) /* -> LOGS */                                            \
     X(LOGS, 86, logs, Logs)                                                                        \
     X(RELAYED, 87, relayed, Relayed)            /* no answer */                                    \
+    X(DEAD_RUN, 112, dead_run, DeadRun)         /* no answer */                                    \
     X(REPAIR_NOTE, 95, repair_note, RepairNote) /* -> REPAIR_NOTE */
 
 /* What an event is to its user: on disk. */
@@ -148,6 +149,9 @@ enum {
     READ_CACHED_BY_COORDINATOR = 128,
     /* With FOLD: a replica that is still reloading its pending events responds STARTING. */
     READ_NO_WAIT = 256,
+    /* Of a range of TABLE_WIDE: the answer has `dead_until`, `mark` and `latest`. */
+    READ_SCANS_ROWS = 512,
+    READ_AT_ONE = 1024, /* with SCANS_ROWS: no other replica is read */
 };
 
 struct message_read {
@@ -193,6 +197,11 @@ struct message_rows {
     bool more;
     bool has_channels;    /* BY_ACTIVITY: the user follows some, or did */
     uint64_t fingerprint; /* node/core/replica/fingerprints.h; 0: none */
+    struct slice covers;  /* with WIDE rows: the partition's COVER row. A digest includes it. */
+    /* READ_SCANS_ROWS: */
+    struct slice dead_until; /* the page's last row is dead, and so are all up to this key */
+    uint64_t mark;           /* for a DEAD_RUN */
+    uint64_t latest;         /* no row of the partition has a later timestamp; 0: unknown */
 };
 #define ROWS_FIELDS(F)                                                                             \
     F(ERROR, error)                                                                                \
@@ -200,7 +209,21 @@ struct message_rows {
     F(BYTES, packed)                                                                               \
     F(BYTES, digest)                                                                               \
     F(U32, row_count)                                                                              \
-    F(BOOL, more) F(BOOL, has_channels) F(U64, fingerprint)
+    F(BOOL, more)                                                                                  \
+    F(BOOL, has_channels)                                                                          \
+    F(U64, fingerprint) F(BYTES, covers) F(BYTES, dead_until) F(U64, mark) F(U64, latest)
+
+/* A read has found no live WIDE row between these keys (node/core/replica/page/dead_rows.h). */
+struct message_dead_run {
+    struct id partition;
+    struct slice first;
+    struct slice last;
+    uint64_t unix_ms; /* by which columns had expired */
+    uint64_t mark;    /* from the replica's answer */
+    bool is_at_one;
+};
+#define DEAD_RUN_FIELDS(F)                                                                         \
+    F(ID, partition) F(BYTES, first) F(BYTES, last) F(U64, unix_ms) F(U64, mark) F(BOOL, is_at_one)
 
 #define READ_BATCH_MAX PREVIEWS_MAX
 #define READ_BATCH_FLAGS (READ_DIGEST | READ_FINGERPRINT_SUFFICES)

@@ -119,6 +119,9 @@ static void request_from_node(struct core *core, const struct message *message, 
     case MESSAGE_COLLECT:
         replica_collect(core, &message->collect, to);
         break;
+    case MESSAGE_DEAD_RUN:
+        replica_dead_run(core, &message->dead_run);
+        break;
     case MESSAGE_LOGS_READ:
         replica_logs_read(core, &message->logs_read, node, to);
         break;
@@ -219,6 +222,7 @@ static void time_run(struct core *core)
     erase_tick(core);
     thread_backfill_tick(core);
     watch_load_tick(core);
+    cover_sweep_tick(core);
     recounts_tick(core);
     fingerprints_tick(core);
 }
@@ -361,6 +365,7 @@ uint64_t core_next_deadline_ms(const struct core *core)
     due_ms = earlier(due_ms, garbage_next_due_ms(core));
     due_ms = earlier(due_ms, thread_backfill_due_ms(core));
     due_ms = earlier(due_ms, watch_load_due_ms(core));
+    due_ms = earlier(due_ms, cover_sweep_due_ms(core));
     due_ms = earlier(due_ms, fingerprints_due_ms(core));
     due_ms = earlier(due_ms, erase_next_due_ms(core));
     due_ms = earlier(due_ms, hint_replay_next_due_ms(core));

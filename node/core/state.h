@@ -30,7 +30,7 @@
 #include "node/core/machine/tasks.h"
 #include "node/core/replica/collect.h"
 #include "node/core/replica/fingerprints.h"
-#include "node/core/replica/page/dead_runs.h"
+#include "node/core/replica/page/dead_rows.h"
 #include "node/core/replica/page/history_cache.h"
 #include "node/core/replica/page/tombstone_probe.h"
 #include "node/core/replica/session/activity.h"
@@ -41,6 +41,7 @@
 #include "node/core/replica/log/user_log.h"
 #include "node/core/replica/version_cache.h"
 #include "node/core/task/cleanup/clean.h"
+#include "node/core/task/cleanup/cover_sweep.h"
 #include "node/core/task/streaming/gain.h"
 #include "node/core/task/cleanup/erase.h"
 #include "node/core/task/cleanup/garbage.h"
@@ -107,6 +108,7 @@ struct core {
     struct version_cache versions;
     struct fingerprints fingerprints;
     struct dead_runs dead_runs;
+    struct row_puts row_puts;
     struct tombstone_probe tombstone_probe;
     struct history_cache history_cache;
     struct inbox_indexes *inbox_indexes;
@@ -136,6 +138,7 @@ struct core {
     struct erase erase;
     struct thread_backfill thread_backfill;
     struct watch_load watch_load;
+    struct cover_sweep cover_sweep;
     struct recounts recounts;
     uint64_t digest_keys; /* made so far */
     uint64_t settle_ms;   /* Unix time of core_settle */

@@ -67,6 +67,9 @@ bool write_observe_row(struct core *core, const struct id *partition, const stru
     } else if (collect_is_of_application(row->table)) {
         collect_note(core, partition, row->clustering);
     }
+    if (row->table == TABLE_WIDE) {
+        dead_rows_note(core, partition, row);
+    }
     return false;
 }
 

@@ -17,6 +17,7 @@
 #include "node/core/task/thread_backfill.h"
 #include "node/core/task/repair/scrub.h"
 #include "node/core/task/repair/scrub_row.h"
+#include "node/core/task/cleanup/cover_sweep.h"
 #include "node/core/task/repair/hint_replay.h"
 #include "node/core/warm_state.h"
 #include "node/shell/admin/admin.h"
@@ -350,6 +351,7 @@ static enum columba_error core_open(struct node *node, const struct node_options
     }
     core_format_set(node->core, node->directory.formats.active);
     thread_backfill_start(node->core);
+    cover_sweep_start(node->core);
     if (options->handover != NULL && options->handover->are_hints_paused) {
         node->are_hints_paused = true;
         hint_replay_pause(node->core);

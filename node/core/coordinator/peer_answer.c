@@ -5,6 +5,7 @@
 #include "base/limits.h"
 #include "node/core/coordinator/register_state.h"
 #include "node/core/machine/peer_status.h"
+#include "node/core/machine/rows/row_reads.h"
 #include "node/core/replica/log/log_rows.h"
 #include "node/store/row/activity.h"
 #include "node/store/row/key.h"
@@ -112,6 +113,12 @@ enum columba_error peer_rows_check(const struct message *message, const struct m
     const struct message_rows *rows = &message->rows;
     if (rows->error != COLUMBA_OK) {
         return rows->error;
+    }
+    if (rows->dead_until.size > WIDE_KEY_MAX_BYTES ||
+        (rows->covers.size > 0 &&
+         (!read_has_covers(query) ||
+          (!is_own && row_check(TABLE_COVER, rows->covers) != COLUMBA_OK)))) {
+        return ERR_BAD_ANSWER;
     }
     if ((query->flags & READ_DIGEST) != 0) {
         if (fingerprint_is_sum(rows->fingerprint) && rows->digest.size == 0 &&

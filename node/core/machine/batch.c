@@ -36,8 +36,7 @@ static bool batch_add(struct core *core, enum effect_type type, struct slice key
         !change_capture_add(core, key, value, is_import)) {
         return false;
     }
-    if (type == EFFECT_MERGE && row_key_table(key) == TABLE_WIDE &&
-        !row_watch_note(core, key, value)) {
+    if (type == EFFECT_MERGE && !row_watch_note(core, key, value)) {
         return false;
     }
     bool written = effects_write(&core->effects, type, key, value);

@@ -6,6 +6,7 @@
 #include "base/bytes.h"
 #include "node/core/machine/answer.h"
 #include "node/core/machine/partition.h"
+#include "node/core/replica/partition_notes.h"
 #include "node/core/state.h"
 #include "node/store/row/garbage_row.h"
 #include "node/store/row/key.h"
@@ -75,11 +76,20 @@ static bool row_trim(struct core *core, struct slice key, struct slice row,
     if (buffer == NULL || !batch_write(core, EFFECT_DROP, key, slice_of(NULL, 0))) {
         return false;
     }
-    if (!batch_write(core, EFFECT_MERGE, key, row_without_garbage(row, times, buffer))) {
+    if (!batch_write(core, EFFECT_MERGE, key, row_without_garbage(key, row, times, buffer))) {
         effects_cut(&core->effects, before);
         return false;
     }
     return true;
+}
+
+bool collect_row(struct core *core, struct slice key, struct slice row,
+                 const struct garbage_times *times)
+{
+    return row_is_garbage(key, row, times)
+               ? batch_write(core, EFFECT_DROP, key, slice_of(NULL, 0)) &&
+                     partition_notes_remove(core, key, row)
+               : row_trim(core, key, row, times);
 }
 
 /* True: there were some, and all of them are gathered. */
@@ -98,8 +108,11 @@ static enum columba_error rows_drop(struct core *core, const struct collecting *
             is_to_be_told(core, collecting, row.clustering)) {
             continue;
         }
-        if (is_trimmed ? !row_trim(core, key_slice(&key), row.row, &collecting->times)
-                       : !batch_write(core, EFFECT_DROP, key_slice(&key), slice_of(NULL, 0))) {
+        /* A late hint or repair may have brought a row that only the cover hides. */
+        if (row.table == TABLE_COVER
+                ? !cover_sweep_add(core, &collecting->conversation, row.row,
+                                   collecting->times.recorded_ms)
+                : !collect_row(core, key_slice(&key), row.row, &collecting->times)) {
             return ERR_NO_MEMORY;
         }
         ++*out_dropped;
@@ -157,8 +170,8 @@ static enum columba_error collect_check(const struct core *core,
 }
 
 /* The next of the rows that are named. */
-static struct slice clustering_next(const struct collecting *collecting, struct reader *ids,
-                                    uint8_t buffer[ID_BYTES])
+static struct slice named_next(const struct collecting *collecting, struct reader *ids,
+                               uint8_t buffer[ID_BYTES])
 {
     if (collect_names_keys(collecting->table)) {
         return reader_sized(ids);
@@ -181,7 +194,7 @@ static bool rows_ask(struct core *core, struct op *op, const struct collecting *
     uint32_t count = 0;
     while (reader_left(&reader) > 0) {
         uint8_t id[ID_BYTES];
-        struct key_bytes key = row_key_of(collecting, clustering_next(collecting, &reader, id));
+        struct key_bytes key = row_key_of(collecting, named_next(collecting, &reader, id));
         writer_sized(&writer, key_slice(&key));
         count++;
     }

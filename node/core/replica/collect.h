@@ -7,12 +7,13 @@
 #define COLUMBA_NODE_CORE_REPLICA_COLLECT_H
 
 #include "node/core/machine/op.h"
+#include "node/store/row/garbage_row.h"
 #include "node/store/row/schema.h"
 #include "ring/token.h"
 
 static inline bool collect_is_of_application(uint32_t table)
 {
-    return table == TABLE_WIDE || table == TABLE_PARTITION;
+    return table == TABLE_WIDE || table == TABLE_PARTITION || table == TABLE_COVER;
 }
 /* Are its rows named by sized keys, rather than by ids? */
 static inline bool collect_names_keys(uint32_t table)
@@ -41,6 +42,10 @@ struct written_rows {
 };
 /* A wide row is gathered into the open batch. */
 void collect_note(struct core *core, const struct id *partition, struct slice clustering);
+
+/* Drops or trims a stored row that is or has garbage, in the open batch. False: no memory. */
+bool collect_row(struct core *core, struct slice key, struct slice row,
+                 const struct garbage_times *times);
 
 void replica_collect(struct core *core, const struct message_collect *collect,
                      const struct answer_to *to);

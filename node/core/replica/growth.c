@@ -7,6 +7,7 @@
 #include "node/core/machine/latch.h"
 #include "node/core/machine/partition.h"
 #include "node/core/state.h"
+#include "node/store/row/cover.h"
 #include "node/store/row/key.h"
 #include "node/store/row/loss.h"
 #include "node/store/row/purge.h"
@@ -19,6 +20,8 @@ struct growth {
     growth_gather *gather;
     struct packed_reader unchecked;
     struct packed_row row; /* that is being checked */
+    struct slice covers;
+    bool has_read_covers;
     uint64_t token;
     uint64_t newer_stamp;
     uint32_t replicas;
@@ -134,22 +137,38 @@ static bool size_note(struct core *core, const struct growth *growth, struct sli
     return row_watch_note_size(core, key_slice(&bytes), stored.size + growth->row.row.size);
 }
 
+/* The deletion is stored too, without waiting for a sweep. So the row has the room that it is
+ * judged to have, and a late put leaves nothing on the disk. */
+static enum columba_error row_cover(struct core *core, const struct growth *growth,
+                                    struct slice *stored)
+{
+    const struct row_key key = key_of(growth);
+    const struct key_bytes bytes = row_key_encode(&key);
+    struct slice covered = *stored;
+    const enum columba_error error =
+        covers_apply(growth->covers, growth->row.clustering, &core->effects.arena, &covered);
+    if (error != COLUMBA_OK || slice_equal(covered, *stored)) {
+        return error;
+    }
+    *stored = covered;
+    return core->mode != NODE_SERVING                                 ? ERR_SHUTTING_DOWN
+           : cover_sweep_row(core, growth->covers, key_slice(&bytes)) ? COLUMBA_OK
+                                                                      : ERR_NO_MEMORY;
+}
+
 static enum columba_error row_judge(struct core *core, struct growth *growth, struct slice packed)
 {
-    struct packed_reader reader;
-    struct packed_row stored;
-    packed_reader_init(&reader, packed);
-    if (!packed_reader_next(&reader, &stored)) {
-        stored.row = slice_of(nullptr, 0);
-    }
-    if (!size_note(core, growth, stored.row)) {
+    struct slice stored = packed_first_row(packed);
+    if (!size_note(core, growth, stored)) {
         return ERR_NO_MEMORY;
     }
-    const enum columba_error error =
-        growth->row.table == TABLE_WIDE ? wide_row_judge(core, growth, stored.row) : COLUMBA_OK;
+    enum columba_error error = row_cover(core, growth, &stored);
+    if (error == COLUMBA_OK && growth->row.table == TABLE_WIDE) {
+        error = wide_row_judge(core, growth, stored);
+    }
     return error != COLUMBA_OK
                ? error
-               : row_growth_judge(growth->row.table, stored.row, growth->row.row,
+               : row_growth_judge(growth->row.table, stored, growth->row.row,
                                   row_growth_max(growth->row.table, growth->replicas),
                                   &core->effects.arena);
 }
@@ -183,16 +202,47 @@ static bool read_is_spared(struct core *core, const struct growth *growth,
     return is_spared;
 }
 
+static void row_request(struct core *core, struct op *op);
+
+static void covers_received(struct core *core, struct op *op, const struct event *event)
+{
+    struct growth *growth = op->request;
+    if (event->read_done.error != COLUMBA_OK) {
+        growth_reject(core, op, event->read_done.error);
+    } else if (!op_keep(op, packed_first_row(event->read_done.packed), &growth->covers)) {
+        growth_reject(core, op, ERR_NO_MEMORY);
+    } else {
+        row_request(core, op);
+    }
+}
+
+/* The partition's covers come before the first row. */
+static void row_request(struct core *core, struct op *op)
+{
+    struct growth *growth = op->request;
+    struct row_key key = key_of(growth);
+    op->read_done = row_received;
+    if (key.table == TABLE_WIDE && !growth->has_read_covers &&
+        row_watch_may_have_covers(core, &key.partition)) {
+        growth->has_read_covers = true;
+        key.table = TABLE_COVER;
+        key.clustering_size = 0;
+        op->read_done = covers_received;
+    }
+    if (!effects_read_row(&core->effects, op_reference(op), &key)) {
+        growth_reject(core, op, ERR_NO_MEMORY);
+    }
+}
+
 static void row_locked(struct core *core, struct op *op)
 {
     struct growth *growth = op->request;
     const struct row_key key = key_of(growth);
     growth->held++;
-    op->read_done = row_received;
     if (read_is_spared(core, growth, &key)) {
         growth_continue(core, op); /* at most WIDE_BATCH_ROWS_MAX deep */
-    } else if (!effects_read_row(&core->effects, op_reference(op), &key)) {
-        growth_reject(core, op, ERR_NO_MEMORY);
+    } else {
+        row_request(core, op);
     }
 }
 

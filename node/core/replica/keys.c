@@ -108,6 +108,8 @@ static void keys_scan(struct core *core, struct op *op)
     const struct keys_read *read = op->request;
     const struct message_keys_read *request = &read->request;
     const bool is_range = request->source == KEYS_OF_RANGE;
+    const bool is_by_table = is_range && (request->selection == PARTITIONS_OF_TABLE ||
+                                          request->selection == PARTITIONS_OF_OTHER_TABLES);
     const struct key_bytes begin = local_sequence_key(LOCAL_CHANGES, request->sequence);
     const struct key_bytes end = local_sequence_key(LOCAL_CHANGES, read->log_end);
     const struct read_query query = {.space = is_range ? SPACE_ROWS : SPACE_LOCAL,
@@ -115,6 +117,7 @@ static void keys_scan(struct core *core, struct op *op)
                                      .end = is_range ? request->end : key_slice(&end),
                                      .lists_keys = is_range,
                                      .listing = (uint8_t)request->selection,
+                                     .uses_index = is_by_table && row_watch_consult(core),
                                      .keys = is_range ? request->table_names : slice_of(NULL, 0),
                                      .tables = request->tables,
                                      .limit_rows = request->limit,

@@ -2,9 +2,9 @@
 
 #include "base/assert.h"
 #include "base/cursor.h"
-#include "base/hash.h"
 #include "node/core/machine/answer.h"
 #include "node/core/machine/partition.h"
+#include "node/core/machine/rows/row_reads.h"
 #include "node/core/replica/log/fold.h"
 #include "node/core/replica/page/cached_read.h"
 #include "node/core/replica/page/inbox_page.h"
@@ -21,6 +21,7 @@ struct replica_read {
     uint64_t durable; /* the newest durable batch when the read began */
     struct answer_to to;
     read_respond *respond;
+    struct message_rows rows; /* while the covers are read */
 };
 
 static void read_refuse(struct core *core, struct op *op, enum columba_error error)
@@ -37,11 +38,9 @@ static void rows_respond(struct core *core, const struct replica_read *read,
 {
     COLUMBA_ASSERT(rows.error == COLUMBA_OK); /* else read_refuse */
     COLUMBA_ASSERT(rows.digest.size == 0);    /* it is made here */
-    XXH128_canonical_t canonical;
     if ((read->query.flags & READ_DIGEST) != 0) {
-        XXH128_canonicalFromHash(
-            &canonical,
-            XXH3_128bits_withSeed(rows.packed.data, rows.packed.size, read->query.digest_key));
+        const XXH128_canonical_t canonical =
+            read_digest(rows.packed, rows.covers, read->query.digest_key);
         uint8_t *digest = effects_allocate(&core->effects, sizeof(canonical.digest));
         if (digest == NULL) {
             read->respond(core, &read->to, &(struct message_rows){.error = ERR_NO_MEMORY});
@@ -49,7 +48,7 @@ static void rows_respond(struct core *core, const struct replica_read *read,
         }
         memcpy(digest, canonical.digest, sizeof(canonical.digest));
         rows.digest = slice_of(digest, sizeof(canonical.digest));
-        rows.packed = slice_of(NULL, 0);
+        rows.packed = rows.covers = slice_of(NULL, 0);
     }
     if (!id_is_zero(&read->query.fingerprint_key)) {
         rows.fingerprint = fingerprints_get(core, &read->query.partition, read->durable);
@@ -79,19 +78,74 @@ static void version_remember(struct core *core, const struct replica_read *read,
     }
 }
 
+static void wide_reply(struct core *core, struct op *op, struct message_rows rows)
+{
+    const struct replica_read *read = op->request;
+    const struct message_read *query = &read->query;
+    if ((query->flags & READ_SCANS_ROWS) == 0) {
+        read_reply(core, op, rows);
+        return;
+    }
+    const uint64_t latest = row_watch_latest(&core->row_watch, &query->partition);
+    const struct dead_runs_view view = {
+        .passes = PASSES_DEAD,
+        .unix_ms = query->unix_ms,
+        .backwards = (query->flags & READ_BACKWARDS) != 0,
+        .kind = (query->flags & READ_AT_ONE) != 0 ? RUN_OF_ROWS_AT_ONE : RUN_OF_ROWS};
+    rows.latest = latest == UINT64_MAX ? 0 : latest;
+    rows.mark = dead_rows_mark(core, read->durable);
+    if (rows.more && dead_runs_are_of(&core->dead_runs, &query->partition) &&
+        !op_keep(op, dead_rows_end(core, &query->partition, &view, packed_last_key(rows.packed)),
+                 &rows.dead_until)) {
+        read_refuse(core, op, ERR_NO_MEMORY);
+        return;
+    }
+    read_reply(core, op, rows);
+}
+
+static void covers_received(struct core *core, struct op *op, const struct event *event)
+{
+    struct replica_read *read = op->request;
+    if (event->read_done.error != COLUMBA_OK) {
+        read_refuse(core, op, event->read_done.error);
+        return;
+    }
+    read->rows.covers = packed_first_row(event->read_done.packed);
+    wide_reply(core, op, read->rows);
+}
+
+/* The covers come after the rows, which could otherwise show half of a cover's sweep. */
+static void wide_scanned(struct core *core, struct op *op, struct message_rows rows)
+{
+    struct replica_read *read = op->request;
+    const struct row_key key = {
+        .token = read->token, .partition = read->query.partition, .table = TABLE_COVER};
+    if (!row_watch_may_have_covers(core, &key.partition)) {
+        wide_reply(core, op, rows);
+        return;
+    }
+    read->rows = rows;
+    op->read_done = covers_received;
+    if (!op_keep(op, rows.packed, &read->rows.packed) ||
+        !effects_read_row(&core->effects, op_reference(op), &key)) {
+        read_refuse(core, op, ERR_NO_MEMORY);
+    }
+}
+
 static void scan_done(struct core *core, struct op *op, const struct event *event)
 {
     if (event->read_done.error != COLUMBA_OK) {
         read_refuse(core, op, event->read_done.error);
         return;
     }
-    COLUMBA_ASSERT(event->read_done.row_count <=
-                   ((const struct replica_read *)op->request)->query.limit_rows);
-    version_remember(core, op->request, event->read_done.packed);
-    read_reply(core, op,
-               (struct message_rows){.packed = event->read_done.packed,
-                                     .row_count = event->read_done.row_count,
-                                     .more = event->read_done.more});
+    const struct replica_read *read = op->request;
+    COLUMBA_ASSERT(event->read_done.row_count <= read->query.limit_rows);
+    version_remember(core, read, event->read_done.packed);
+    (read_has_covers(&read->query) ? wide_scanned : read_reply)(
+        core, op,
+        (struct message_rows){.packed = event->read_done.packed,
+                              .row_count = event->read_done.row_count,
+                              .more = event->read_done.more});
 }
 
 static void clustering_set(struct row_key *key, struct slice clustering)

@@ -12,6 +12,7 @@
 #include "node/core/replica/hint_entry.h"
 #include "node/core/replica/look.h"
 #include "node/core/replica/page/newest.h"
+#include "node/core/replica/partition_notes.h"
 #include "node/core/replica/thread_index.h"
 #include "node/core/state.h"
 #include "node/core/write_observers.h"
@@ -155,7 +156,8 @@ static bool rows_gather(struct core *core, const struct message_write *write, ui
         }
         struct key_bytes bytes = row_key_encode(&key);
         if (!batch_merge(core, key_slice(&bytes), row.row, write->is_import) ||
-            !thread_index_add(core, key_slice(&bytes), row.row)) {
+            !thread_index_add(core, key_slice(&bytes), row.row) ||
+            !partition_notes_add(core, key_slice(&bytes), row.row)) {
             effects_cut(&core->effects, before);
             return false;
         }

@@ -1,13 +1,18 @@
 /*
- * WIDE_CLEAR: the rows of a range are removed, as many as one page has; the answer says where to go
- * on. They are read at the level for reading, so each that was acknowledged before is found, and
- * removed by one write with the stamp of the request: what is put meanwhile is stamped later, and
- * stays.
+ * WIDE_CLEAR: the rows of a range are removed, with one write where that is possible
+ * (coordinator/rows/range_cover.h).
+ *
+ * Otherwise as many are removed as one page has, and the answer says where to go on. They are read
+ * at the level for reading, so each that was acknowledged before is found, and removed by one write
+ * with the stamp of the request: what is put meanwhile is stamped later, and stays. Columba's own
+ * rows always go this way, because holds on files and erasure judge them one by one.
  */
 #include "base/assert.h"
 #include "node/core/coordinator/levels.h"
 #include "node/core/coordinator/read/read.h"
 #include "node/core/coordinator/rows/file_hold.h"
+#include "node/core/coordinator/rows/partition_visit.h"
+#include "node/core/coordinator/rows/range_cover.h"
 #include "node/core/coordinator/rows/wide_row.h"
 #include "node/core/coordinator/rows/wide_store.h"
 #include "node/core/machine/answer.h"
@@ -35,6 +40,7 @@ struct clearing {
     bool reports_loss;
     uint64_t newer_stamp;          /* the highest that outlives the removals */
     struct message_wide_page page; /* how far it has got */
+    struct range_cover range;
 };
 
 static void clearing_answer(struct core *core, struct op *op)
@@ -107,19 +113,13 @@ static bool removals_make(struct core *core, struct op *op, struct slice *out_pa
 static bool place_keep(struct op *op, struct clearing *clearing)
 {
     COLUMBA_ASSERT(op->status.error == COLUMBA_OK);
-    struct packed_reader reader;
-    struct packed_row packed = {.table = 0};
-    packed_reader_init(&reader, op->read->packed);
-    while (packed_reader_next(&reader, &packed)) {
-    }
     clearing->page.more = op->read->more;
-    COLUMBA_ASSERT(!op->read->more || packed.clustering.size > 0);
-    return !op->read->more || op_keep(op, packed.clustering, &clearing->page.next);
+    return !op->read->more || op_keep(op, packed_last_key(op->read->packed), &clearing->page.next);
 }
 
 static void removals_written(struct core *core, struct op *op)
 {
-    op->may_be_applied = op->status.error == COLUMBA_OK; /* its answer may find no memory */
+    op->may_be_applied |= op->status.error == COLUMBA_OK; /* its answer may find no memory */
     clearing_answer(core, op);
 }
 
@@ -146,13 +146,9 @@ static void rows_read(struct core *core, struct op *op)
     guarded_write_start(core, op);
 }
 
-static void writer_admitted(struct core *core, struct op *op)
+static void page_request(struct core *core, struct op *op)
 {
     const struct clearing *clearing = op->request;
-    if (op->status.error != COLUMBA_OK) {
-        op_finish(core, op);
-        return;
-    }
     const struct message_read query = {.table = TABLE_WIDE,
                                        .begin = clearing->from,
                                        .end = clearing->to,
@@ -160,6 +156,37 @@ static void writer_admitted(struct core *core, struct op *op)
                                        .limit_bytes = WIDE_PAGE_MAX_BYTES};
     read_start(core, op, &clearing->partition, &query,
                level_for_reading(core, op, &clearing->partition.id), rows_read);
+}
+
+static void range_covered(struct core *core, struct op *op)
+{
+    struct clearing *clearing = op->request;
+    if (op->status.error == COLUMBA_OK && clearing->range.outcome == COVER_INSUFFICIENT) {
+        page_request(core, op);
+        return;
+    }
+    if (clearing->range.outcome == COVER_PARTIAL) {
+        clearing->page = (struct message_wide_page){.more = true, .next = clearing->range.last};
+    }
+    clearing_answer(core, op);
+}
+
+static void writer_admitted(struct core *core, struct op *op)
+{
+    struct clearing *clearing = op->request;
+    if (op->status.error != COLUMBA_OK) {
+        op_finish(core, op);
+    } else if (core->format < COVERS_SINCE || !id_is_zero(&clearing->write.user) ||
+               partition_is_reserved(&clearing->partition.id)) {
+        page_request(core, op);
+    } else {
+        clearing->range = (struct range_cover){
+            .partition = clearing->partition.id,
+            .cover = {.from = clearing->from, .to = clearing->to, .stamp = clearing->stamp},
+            .reports_loss = clearing->reports_loss,
+            .done = range_covered};
+        range_cover_start(core, op, &clearing->range);
+    }
 }
 
 void request_wide_clear(struct core *core, const struct event *event)

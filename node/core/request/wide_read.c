@@ -3,14 +3,17 @@
  *
  * A row of which nothing is to be seen (it was removed, its time is over, it has none of the
  * columns that are wanted) is read and left out. Where that leaves nothing, the next rows are
- * looked at; after LOOKS_MAX the page is answered empty, with the place to go on from.
+ * looked at, more of them each time, and behind a run of dead rows if the replicas know one. After
+ * LOOKS_MAX the page is answered empty, with the place to go on from.
  *
  * In another user's partition, a user sees only the rows that sharing_row_is_public allows.
  */
+#include <sys/param.h>
+
 #include "base/assert.h"
 #include "node/core/coordinator/levels.h"
 #include "node/core/coordinator/messages/epoch_screen.h"
-#include "node/core/coordinator/read/read.h"
+#include "node/core/coordinator/read/read_rows.h"
 #include "node/core/coordinator/rows/wide_row.h"
 #include "node/core/machine/answer.h"
 #include "node/core/machine/clock.h"
@@ -25,13 +28,16 @@
 
 /* Reads of one request. */
 #define LOOKS_MAX 8u
+constexpr uint32_t LOOK_GROWTH = 8;
 
 struct wide_reading {
     struct message_wide_read asked;          /* its slices lie in the operation's arena … */
     uint8_t place[KEY_CLUSTERING_MAX_BYTES]; /* … or here: where the next look begins or ends */
     uint32_t limit;
+    uint32_t look_rows; /* of the next look */
     uint32_t looks;
-    bool has_epoch; /* sharing_epoch_of */
+    bool extends_run; /* the next look begins where a run of dead rows ends */
+    bool has_epoch;   /* sharing_epoch_of */
     uint64_t epoch;
     bool is_foreign; /* the partition is another user's */
     bool has_prefix; /* all keys of the range begin with the same id */
@@ -81,6 +87,10 @@ static bool page_fill(struct core *core, const struct op *op, struct message_wid
     packed_reader_init(&reader, read->packed);
     while (packed_reader_next(&reader, &packed)) {
         COLUMBA_ASSERT(out_page->row_count < read->row_count);
+        if (out_page->row_count == reading->limit) {
+            out_page->more = true;
+            break;
+        }
         uint8_t *begin = columns.at;
         wide_row_show(packed.row, clock_message_ms(core), reading->asked.names, &columns);
         const struct slice shown = slice_of(begin, (size_t)(columns.at - begin));
@@ -97,6 +107,40 @@ static bool page_fill(struct core *core, const struct op *op, struct message_wid
     return true;
 }
 
+static bool range_ends_by(const struct message_wide_read *range, struct slice key)
+{
+    if (range->backwards) {
+        return slice_compare(key, range->from) <= 0;
+    }
+    uint8_t behind[KEY_CLUSTERING_MAX_BYTES] = {0};
+    memcpy(behind, key.data, key.size);
+    return range->to.size > 0 && slice_compare(slice_of(behind, key.size + 1), range->to) >= 0;
+}
+
+/* False: the page is the answer. A first look that is too short to be a run is repeated with more
+ * rows, so that the run begins where the next such request does. */
+static bool empty_page_follow(const struct core *core, struct op *op,
+                              struct message_wide_page *page)
+{
+    struct wide_reading *reading = op->request;
+    const uint32_t run_min = MIN(core->config.dead_run_min, PAGE_MAX_ROWS);
+    const struct slice next = read_rows_next(op->read);
+    const bool jumps = !slice_equal(next, page->next);
+    const bool repeats = !jumps && reading->looks == 1 && reading->look_rows < run_min;
+    page->more = !range_ends_by(&reading->asked, next);
+    page->next = page->more ? next : slice_of(NULL, 0);
+    if (!page->more || reading->looks == LOOKS_MAX) {
+        return false;
+    }
+    if (!repeats) {
+        reading_go_on(reading, next);
+    }
+    const uint32_t grown = MIN(MAX(LOOK_GROWTH * reading->look_rows, run_min), PAGE_MAX_ROWS);
+    reading->look_rows = jumps ? MAX(reading->limit, run_min) : grown;
+    reading->extends_run = reading->extends_run || jumps || op->read->row_count >= run_min;
+    return true;
+}
+
 static void wide_read_done(struct core *core, struct op *op)
 {
     struct wide_reading *reading = op->request;
@@ -110,8 +154,8 @@ static void wide_read_done(struct core *core, struct op *op)
         return;
     }
     COLUMBA_ASSERT(!page.more || page.next.size > 0); /* a page ends behind a row */
-    if (page.row_count == 0 && page.more && reading->looks < LOOKS_MAX) {
-        reading_go_on(reading, page.next);
+    read_rows_tell_dead(core, op->read, reading->extends_run ? 1 : core->config.dead_run_min);
+    if (page.row_count == 0 && page.more && empty_page_follow(core, op, &page)) {
         wide_look(core, op);
         return;
     }
@@ -137,13 +181,13 @@ static void wide_look(struct core *core, struct op *op)
                                        .begin = asked->from,
                                        .end = asked->to,
                                        .keys = asked->keys,
-                                       .limit_rows = reading->limit,
+                                       .limit_rows = reading->look_rows,
                                        .limit_bytes = WIDE_PAGE_MAX_BYTES,
                                        .flags = asked->backwards ? READ_BACKWARDS : 0};
     struct partition partition = partition_of(&core->cluster, PARTITION_WIDE, &asked->partition);
     reading->looks++;
-    read_start(core, op, &partition, &query, level_for_reading(core, op, &asked->partition),
-               wide_read_done);
+    read_rows_start(core, op, &partition, query, level_for_reading(core, op, &asked->partition),
+                    wide_read_done);
 }
 
 static void nothing_reply(struct core *core, struct op *op)
@@ -195,7 +239,7 @@ void request_wide_read(struct core *core, const struct event *event)
     struct wide_reading *reading = op->request;
     reading->asked = *request;
     reading->asked.name = slice_of(NULL, 0); /* it goes with this step */
-    reading->limit = page_limit(request->limit, PAGE_MAX_ROWS);
+    reading->limit = reading->look_rows = page_limit(request->limit, PAGE_MAX_ROWS);
     if (!op_keep(op, request->from, &reading->asked.from) ||
         !op_keep(op, request->to, &reading->asked.to) ||
         !op_keep(op, request->keys, &reading->asked.keys) ||

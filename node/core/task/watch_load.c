@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "base/cluster_format.h"
+#include "node/core/replica/partition_notes.h"
 #include "node/core/state.h"
 #include "node/store/scan/chunk.h"
 
@@ -77,7 +78,7 @@ static bool rows_note(struct core *core, struct slice rows)
     for (struct reader reader = reader_of(rows); reader_left(&reader) > 0;) {
         const struct slice key = reader_sized(&reader);
         const struct slice row = reader_sized(&reader);
-        if (row_key_table(key) == TABLE_WIDE && !row_watch_note(core, key, row)) {
+        if (!row_watch_note(core, key, row) || !partition_notes_add(core, key, row)) {
             return false;
         }
     }
@@ -151,7 +152,7 @@ static bool step_begin(struct core *core, struct op *op)
 uint64_t watch_load_due_ms(const struct core *core)
 {
     const bool is_wanted = !core->row_watch.is_complete && core->format >= ROW_WATCH_SINCE &&
-                           core->counters.row_writes_read >= WATCH_LOAD_AFTER_READS;
+                           core->row_watch.misses >= WATCH_LOAD_AFTER_MISSES;
     const bool may_run = core->mode == NODE_SERVING && !core->disk_is_full && !core->is_rebuilding;
     return is_wanted && may_run && !core->watch_load.is_running ? core->watch_load.due_ms
                                                                 : UINT64_MAX;

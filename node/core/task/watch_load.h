@@ -1,11 +1,12 @@
 /*
  * Completes machine/rows/row_watch.h with what was stored before the start. Until then every put
- * reads.
+ * reads, every read looks for covers, and tables are listed without their index.
  *
  *   BITS      reads the stored bits, after each start
  *   POSITION  reads how far the scan has come
  *   SCAN      notes the rows that were stored without a watch: by an older release, a restore or a
- *             salvage. Its position is stored, so a store is scanned once.
+ *             salvage. It also adds their replica/partition_notes.h. Its position is stored, so a
+ *             store is scanned once.
  */
 #ifndef COLUMBA_NODE_CORE_TASK_WATCH_LOAD_H
 #define COLUMBA_NODE_CORE_TASK_WATCH_LOAD_H
@@ -14,8 +15,8 @@
 
 struct core;
 
-/* A node that gets almost no puts has no use for the scan. */
-constexpr uint64_t WATCH_LOAD_AFTER_READS = 64;
+/* A node that gets almost no requests for rows has no use for the scan. */
+constexpr uint64_t WATCH_LOAD_AFTER_MISSES = 64;
 
 enum watch_load_state : uint8_t { WATCH_LOAD_BITS, WATCH_LOAD_POSITION, WATCH_LOAD_SCAN };
 

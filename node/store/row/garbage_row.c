@@ -22,8 +22,11 @@ static bool is_over(struct slice key, struct slice row, uint64_t unix_ms)
     return stored_row_is_over(key, row, unix_ms);
 }
 
-static bool cell_is_gone(const struct cell *cell, uint64_t unix_ms)
+static bool cell_is_gone(uint8_t table, const struct cell *cell, uint64_t unix_ms)
 {
+    if (table == TABLE_COVER) {
+        return hlc_unix_ms(cell->timestamp) <= unix_ms;
+    }
     switch (cell->column) {
     case COLUMN_WIDE_DELETED:
     case COLUMN_WIDE_FENCE:
@@ -41,13 +44,19 @@ static bool cell_is_gone(const struct cell *cell, uint64_t unix_ms)
     }
 }
 
-static bool is_gone(struct slice row, uint64_t unix_ms)
+/* The cell can go while its row stays. */
+static bool cell_is_garbage(uint8_t table, const struct cell *cell, uint64_t unix_ms)
+{
+    return (table == TABLE_COVER || cell_can_be_purged(cell)) && cell_is_gone(table, cell, unix_ms);
+}
+
+static bool is_gone(uint8_t table, struct slice row, uint64_t unix_ms)
 {
     struct row_reader reader;
     struct cell cell;
     bool is_read = row_reader_init(&reader, row);
     while (is_read && row_reader_next(&reader, &cell)) {
-        if (!cell_is_gone(&cell, unix_ms)) {
+        if (!cell_is_gone(table, &cell, unix_ms)) {
             return false;
         }
     }
@@ -78,7 +87,8 @@ bool row_is_garbage(struct slice key, struct slice row, const struct garbage_tim
         return times->recorded_ms != 0 &&
                hlc_unix_ms(partition_row_decode(row).name_stamp) <= times->recorded_ms;
     case TABLE_WIDE:
-        return times->recorded_ms != 0 && is_gone(row, times->recorded_ms);
+    case TABLE_COVER:
+        return times->recorded_ms != 0 && is_gone(row_key_table(key), row, times->recorded_ms);
     default:
         return false;
     }
@@ -88,20 +98,21 @@ bool row_has_garbage(struct slice key, struct slice row, const struct garbage_ti
 {
     struct row_reader reader;
     struct cell cell;
-    if (row_key_table(key) != TABLE_WIDE || times->recorded_ms == 0 ||
+    const uint8_t table = row_key_table(key);
+    if ((table != TABLE_WIDE && table != TABLE_COVER) || times->recorded_ms == 0 ||
         !row_reader_init(&reader, row)) {
         return false;
     }
     while (row_reader_next(&reader, &cell)) {
-        if (cell_can_be_purged(&cell) && cell_is_gone(&cell, times->recorded_ms)) {
+        if (cell_is_garbage(table, &cell, times->recorded_ms)) {
             return true;
         }
     }
     return false;
 }
 
-struct slice row_without_garbage(struct slice row, const struct garbage_times *times,
-                                 uint8_t *buffer)
+struct slice row_without_garbage(struct slice key, struct slice row,
+                                 const struct garbage_times *times, uint8_t *buffer)
 {
     struct row_reader reader;
     struct row_writer rest;
@@ -110,7 +121,7 @@ struct slice row_without_garbage(struct slice row, const struct garbage_times *t
     COLUMBA_ASSERT(is_row);
     row_writer_init(&rest, buffer, row.size);
     while (row_reader_next(&reader, &cell)) {
-        if (!cell_can_be_purged(&cell) || !cell_is_gone(&cell, times->recorded_ms)) {
+        if (!cell_is_garbage(row_key_table(key), &cell, times->recorded_ms)) {
             row_writer_cell(&rest, &cell);
         }
     }

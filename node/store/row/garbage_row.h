@@ -23,10 +23,11 @@ struct garbage_times {
 };
 
 bool row_is_garbage(struct slice key, struct slice row, const struct garbage_times *times);
-/* Whether it is an application's row with columns that were removed or expired as long ago. */
+/* Whether it is an application's row with columns that were removed or expired as long ago, or a
+ * COVER row with range deletions that are as old. */
 bool row_has_garbage(struct slice key, struct slice row, const struct garbage_times *times);
 /* What stays of such a row, which must not be garbage as a whole. The buffer has the row's size. */
-struct slice row_without_garbage(struct slice row, const struct garbage_times *times,
-                                 uint8_t *buffer);
+struct slice row_without_garbage(struct slice key, struct slice row,
+                                 const struct garbage_times *times, uint8_t *buffer);
 
 #endif

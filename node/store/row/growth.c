@@ -1,5 +1,6 @@
 /* How far a row may grow by cells with sub-keys (row.h). */
 #include "base/limits.h"
+#include "node/store/row/cover.h"
 #include "node/store/row/purge.h"
 #include "node/store/row/row.h"
 
@@ -23,7 +24,8 @@ size_t row_growth_max(uint8_t table, unsigned replicas)
 {
     /* What is put on a condition is judged by its coordinator: as by one more replica. */
     const size_t share = (ROW_MAX_BYTES - 1u * KIB) / (replicas + 1);
-    return table != TABLE_WIDE          ? ROW_GROWTH_MAX_BYTES
+    return table == TABLE_COVER         ? COVERS_MAX_BYTES
+           : table != TABLE_WIDE        ? ROW_GROWTH_MAX_BYTES
            : share < WIDE_ROW_MAX_BYTES ? share
                                         : WIDE_ROW_MAX_BYTES;
 }

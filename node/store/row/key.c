@@ -97,7 +97,7 @@ struct id clustering_to_id(enum table table, const uint8_t clustering[ID_BYTES])
 struct key_bytes local_sequence_key(enum local_table table, uint64_t sequence)
 {
     COLUMBA_ASSERT(table == LOCAL_OUTBOX || table == LOCAL_ARRIVAL || table == LOCAL_RUNS ||
-                   table == LOCAL_TASK || table == LOCAL_CHANGES);
+                   table == LOCAL_TASK || table == LOCAL_CHANGES || table == LOCAL_SWEEP);
     struct key_bytes encoded;
     struct writer writer = writer_of(encoded.bytes, sizeof(encoded.bytes));
     writer_u8(&writer, (uint8_t)table);

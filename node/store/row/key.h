@@ -87,7 +87,7 @@ struct id clustering_to_id(enum table table, const uint8_t clustering[ID_BYTES])
 /* The start counter is in a sequence's high bits, a count in this many low ones. */
 #define SEQUENCE_COUNT_BITS 40
 
-/* LOCAL_OUTBOX, LOCAL_ARRIVAL, LOCAL_RUNS, LOCAL_TASK and LOCAL_CHANGES. */
+/* LOCAL_OUTBOX, LOCAL_ARRIVAL, LOCAL_RUNS, LOCAL_TASK, LOCAL_CHANGES and LOCAL_SWEEP. */
 struct key_bytes local_sequence_key(enum local_table table, uint64_t sequence);
 /* False: not a key of the table. */
 bool local_sequence_key_decode(enum local_table table, struct slice bytes, uint64_t *out_sequence);

@@ -7,6 +7,7 @@
  */
 #include "base/assert.h"
 #include "node/store/row/cell.h"
+#include "node/store/row/cover.h"
 #include "node/store/row/erased.h"
 #include "node/store/row/purge.h"
 #include "node/store/row/truncation.h"
@@ -238,7 +239,7 @@ static enum columba_error cells_merge(uint8_t table, const struct slice *version
     }
     COLUMBA_ASSERT(!row.writer.failed);
     *out_row = writer_done(&row.writer);
-    return COLUMBA_OK;
+    return table == TABLE_COVER ? covers_reduce(arena, out_row) : COLUMBA_OK;
 }
 
 static bool all_alike(const struct slice *versions, size_t count)

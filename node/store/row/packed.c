@@ -43,6 +43,26 @@ bool packed_reader_failed(const struct packed_reader *reader)
     return reader->reader.failed;
 }
 
+struct slice packed_first_row(struct slice packed)
+{
+    struct packed_reader reader;
+    struct packed_row row;
+    packed_reader_init(&reader, packed);
+    return packed_reader_next(&reader, &row) ? row.row : slice_of(NULL, 0);
+}
+
+struct slice packed_last_key(struct slice packed)
+{
+    struct packed_reader reader;
+    struct packed_row row;
+    struct slice last = slice_of(NULL, 0);
+    packed_reader_init(&reader, packed);
+    while (packed_reader_next(&reader, &row)) {
+        last = row.clustering;
+    }
+    return last;
+}
+
 size_t packed_row_size(const struct packed_row *row)
 {
     return 1 + varint_size(row->clustering.size) + row->clustering.size +

@@ -111,6 +111,10 @@ static bool subkey_is_valid(enum subkey_kind kind, struct slice subkey)
     case SUBKEY_ELEMENT:
         return subkey.size > 1 && subkey.size <= SUBKEY_ELEMENT_MAX_BYTES && subkey.data[0] > 0 &&
                subkey.data[0] <= SUBKEY_NAME_MAX_BYTES && subkey.data[0] < subkey.size;
+    case SUBKEY_RANGE:
+        return subkey.size > 0 && subkey.size <= SUBKEY_RANGE_MAX_BYTES &&
+               subkey.data[0] < subkey.size && subkey.data[0] <= WIDE_KEY_MAX_BYTES + 1 &&
+               subkey.size - 1 - subkey.data[0] <= WIDE_KEY_MAX_BYTES + 1;
     }
     return false;
 }

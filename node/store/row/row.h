@@ -133,6 +133,9 @@ struct packed_reader {
 void packed_reader_init(struct packed_reader *reader, struct slice packed);
 bool packed_reader_next(struct packed_reader *reader, struct packed_row *out_row);
 bool packed_reader_failed(const struct packed_reader *reader);
+/* Both are empty if there is no row. */
+struct slice packed_first_row(struct slice packed);
+struct slice packed_last_key(struct slice packed);
 size_t packed_row_size(const struct packed_row *row);
 void packed_row_write(struct writer *writer, const struct packed_row *row);
 

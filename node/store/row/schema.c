@@ -6,7 +6,7 @@
 #include "node/store/row/key.h"
 #include "node/store/row/row.h"
 
-#define TABLE_NUMBER_MAX 30
+#define TABLE_NUMBER_MAX 31
 #define COLUMN_NUMBER_MAX 16
 
 static const struct column_spec columns[TABLE_NUMBER_MAX + 1][COLUMN_NUMBER_MAX + 1] = {

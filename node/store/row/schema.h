@@ -82,7 +82,8 @@
     X(REGISTER, 27, 0) /* a value that changes by compare-and-set: core/replica/acceptor.h */      \
     X(WIDE, 28, WIDE_KEY_MAX_BYTES) /* an application's rows: a key of 1 to so many bytes */       \
     X(CONTACT, 29, 16)              /* the other user's id: core/coordinator/contact.h */          \
-    X(PARTITION, 30, 0)             /* the name of a partition of WIDE rows: partition_row.h */
+    X(PARTITION, 30, 0)             /* the name of a partition of WIDE rows: partition_row.h */    \
+    X(COVER, 31, 0)                 /* its range deletions: cover.h */
 
 /*
  * X(TABLE, NAME, number, RULE, value's least bytes, value's most bytes, sub-key). Column numbers
@@ -178,6 +179,8 @@
     X(PARTITION, NAME, 1, LWW, 3, PARTITION_NAME_MAX_BYTES, NONE)                                  \
     X(PARTITION, SINCE, 2, FIRST, 0, 0, NONE)                                                      \
     X(PARTITION, CLEARED, 3, LWW, 1, 1, NONE)                                                      \
+    X(COVER, ALL, 1, LWW, 0, 0, RANGE)                                                             \
+    X(COVER, STAMPED, 2, LWW, 0, 0, RANGE)                                                         \
     /* Columns of an application's by their rules; the sub-key is the name. */                     \
     X(WIDE, DELETED, 1, LWW, 0, 0, NONE) /* LWW cells up to its stamp are gone */                  \
     X(WIDE, GONE, 2, DEAD, 0, 0, NONE)                                                             \
@@ -229,12 +232,22 @@ enum inbox_membership {
  * ones: before any other, and the same on all of them. */
 #define CONTENT_SETTLED 0u
 
-enum subkey_kind { SUBKEY_NONE = 0, SUBKEY_ID, SUBKEY_NAME, SUBKEY_BODY, SUBKEY_ELEMENT };
+enum subkey_kind {
+    SUBKEY_NONE = 0,
+    SUBKEY_ID,
+    SUBKEY_NAME,
+    SUBKEY_BODY,
+    SUBKEY_ELEMENT,
+    SUBKEY_RANGE
+};
 #define SUBKEY_NAME_MAX_BYTES 64u
 /* Which body of a message: the first bytes of id_of_bytes of its content. */
 #define SUBKEY_BODY_BYTES 8u
 /* [name's size u8][name][element]: the elements of a set are cells side by side. */
 #define SUBKEY_ELEMENT_MAX_BYTES (1u + SUBKEY_NAME_MAX_BYTES + WIDE_ELEMENT_MAX_BYTES)
+/* [from's size u8][from][to]: bounds of WIDE keys, each of which may be a byte longer than a key.
+ */
+#define SUBKEY_RANGE_MAX_BYTES (1u + 2u * (WIDE_KEY_MAX_BYTES + 1u))
 
 enum merge_rule {
     RULE_NONE = 0,
@@ -267,6 +280,8 @@ enum local_table {
     LOCAL_HINTED = 7,  /* clustering: host id; how much there is for it */
     LOCAL_TASK = 8,    /* clustering: its id, u64 (core/machine/tasks.h) */
     LOCAL_CHANGES = 9, /* clustering: sequence, u64 (engine/change_log.h) */
+    LOCAL_PARTITIONS = 10, /* clustering: a table's hash, token, partition (scan/table_index.h) */
+    LOCAL_SWEEP = 11,      /* clustering: sequence, u64 (core/task/cleanup/cover_sweep.h) */
 };
 
 #endif

@@ -68,8 +68,8 @@ static void generation_write(struct row_writer *row, uint64_t generation)
                                         .value = slice_of(value, sizeof(value))});
 }
 
-static struct slice deletion_make(uint64_t stamp, uint64_t generation,
-                                  uint8_t buffer[TRUNCATION_ROW_BYTES])
+struct slice truncation_deletion(uint64_t stamp, uint64_t generation,
+                                 uint8_t buffer[TRUNCATION_ROW_BYTES])
 {
     struct row_writer row;
     row_writer_init(&row, buffer, TRUNCATION_ROW_BYTES);
@@ -84,7 +84,7 @@ static struct slice deletion_make(uint64_t stamp, uint64_t generation,
 struct slice truncation_mutation(uint64_t stamp, bool begins_generation,
                                  uint8_t buffer[TRUNCATION_ROW_BYTES])
 {
-    return deletion_make(stamp, begins_generation ? stamp : 0, buffer);
+    return truncation_deletion(stamp, begins_generation ? stamp : 0, buffer);
 }
 
 struct slice truncation_renewal(struct slice stored, uint64_t stamp,
@@ -93,7 +93,7 @@ struct slice truncation_renewal(struct slice stored, uint64_t stamp,
     COLUMBA_ASSERT(truncation_generation(stored) < stamp);
     struct cell deleted;
     const bool has_tombstone = row_find(stored, COLUMN_WIDE_DELETED, &deleted);
-    return deletion_make(has_tombstone ? deleted.timestamp : stamp, stamp, buffer);
+    return truncation_deletion(has_tombstone ? deleted.timestamp : stamp, stamp, buffer);
 }
 
 struct slice truncation_rebase(struct slice stored, struct slice mutation, uint64_t stamp,

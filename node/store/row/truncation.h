@@ -26,6 +26,9 @@ uint64_t truncation_latest(struct slice row);
  * row's latest timestamp. Otherwise 0. */
 uint64_t truncation_overreach(struct slice stored, struct slice mutation);
 
+/* The mutation that deletes a row at `stamp`, in this generation. 0: it names none. */
+struct slice truncation_deletion(uint64_t stamp, uint64_t generation,
+                                 uint8_t buffer[TRUNCATION_ROW_BYTES]);
 /* The mutation that deletes a row at `stamp`, and may begin the generation `stamp`. */
 struct slice truncation_mutation(uint64_t stamp, bool begins_generation,
                                  uint8_t buffer[TRUNCATION_ROW_BYTES]);

@@ -3,6 +3,7 @@
 #include "base/cursor.h"
 #include "node/store/row/key.h"
 #include "node/store/row/partition_row.h"
+#include "node/store/scan/table_index.h"
 
 /* Stepping over this many rows costs about as much as a seek. */
 #define SKIPS_BEFORE_SEEK 16u
@@ -99,6 +100,12 @@ size_t key_scan_bytes(const struct read_query *query)
 struct scan_result key_scan_run(struct engine *engine, const struct read_query *query,
                                 enum engine_tier tier, uint8_t *buffer)
 {
+    if (query->uses_index) {
+        const struct scan_result indexed = table_index_scan(engine, query, tier, buffer);
+        if (indexed.error != ERR_TOO_LARGE) {
+            return indexed;
+        }
+    }
     struct key_scan scan = {.query = query, .out = writer_of(buffer, key_scan_bytes(query))};
     struct engine_scan range = {.space = SPACE_ROWS,
                                 .tier = tier,

@@ -50,6 +50,7 @@ struct read_query {
     struct garbage_times garbage;
     bool lists_keys; /* of `tables` (node/store/scan/key_scan.h) */
     uint8_t listing; /* with it: enum key_listing, for which `keys` are names of tables */
+    bool uses_index; /* … of a listing by tables: the table index is complete (table_index.h) */
     /* Reads nothing, but waits for the disk as a read does: engine_table.tables_drop. The result is
      * its row_count. */
     bool drops_tables;

@@ -93,6 +93,7 @@ void host_start(struct host *host)
     config.is_unsettled = host->disk->settled < topology->version;
     host->core = core_create(&host->core_memory.memory, &config, topology);
     COLUMBA_ASSERT(host->core != NULL);
+    cover_sweep_start(host->core);
     if (host->world->options.seed % 2 == 0) {
         host->core->inbox_indexes->min_rows = 2; /* simulated inboxes are short */
     }

@@ -16,6 +16,40 @@ struct wide_question wide_question_write(struct wide_history *history, uint8_t r
     return (struct wide_question){.write = number, .row = row};
 }
 
+struct wide_question wide_question_range(struct wide_history *history, uint8_t row, uint8_t end,
+                                         uint64_t unix_ms)
+{
+    struct wide_question range = wide_question_write(history, row, true, unix_ms);
+    for (uint8_t other = row + 1; other < end; other++) {
+        const uint32_t number = wide_question_write(history, other, true, unix_ms).write;
+        history->writes[number].stamp = history->writes[range.write].stamp;
+    }
+    range.end = end;
+    range.is_range = true;
+    return range;
+}
+
+struct wide_question wide_question_part(const struct wide_question *range, uint8_t row)
+{
+    COLUMBA_ASSERT(range->is_range && row >= range->row && row < range->end);
+    struct wide_question part = *range;
+    part.write += (uint32_t)(row - range->row);
+    part.row = row;
+    return part;
+}
+
+bool wide_history_has_stamp(const struct wide_history *history, const struct wide_question *range,
+                            uint64_t stamp)
+{
+    for (uint32_t i = 1; i <= history->write_count; i++) {
+        if (history->writes[i].row >= range->row && history->writes[i].row < range->end &&
+            history->writes[i].stamp == stamp) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void wide_question_make_permanent(struct wide_history *history, struct wide_question *question)
 {
     COLUMBA_ASSERT(history->writes[question->write].is_removal);
@@ -66,6 +100,14 @@ struct message wide_question_ask(const struct wide_history *history, struct wide
                                               .backwards = question->backwards,
                                               .limit = question->limit,
                                               .consistency = question->consistency}};
+    }
+    if (question->is_range) {
+        return (struct message){.type = MESSAGE_WIDE_CLEAR,
+                                .wide_clear = {.partition = *partition,
+                                               .from = key_of(question->row, question->key),
+                                               .to = key_of(question->end, question->end_key),
+                                               .stamp = history->writes[question->write].stamp,
+                                               .reports_loss = question->reports_loss}};
     }
     if (question->permanent_stamp != 0) {
         return (struct message){.type = MESSAGE_WIDE_WRITE,

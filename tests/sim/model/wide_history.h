@@ -8,6 +8,8 @@
  *   - such a put fails after a permanent removal, which counts as later than every write;
  *   - a scan shows every row in its range, in order, unless a removal may have taken it.
  *
+ * A range deletion is a removal of each of its rows, stored or not, with one stamp.
+ *
  * Each put writes its number by LAST as `a` and `b`, which so are always alike, and to every other
  * row by GREATEST as `m`. That never shows a put from before an acknowledged removal. It never
  * falls while the latest removal is one that was acknowledged before the put began.
@@ -46,6 +48,7 @@ struct wide_question {
     uint32_t write; /* its number; 0: it is a scan */
     uint8_t row;    /* … or where it begins */
     uint8_t end;    /* the first row behind it */
+    bool is_range;  /* a range deletion, whose writes are numbered from `write` on */
     bool backwards;
     bool reports_loss;        /* of a write */
     uint64_t permanent_stamp; /* not 0: it is a permanent removal, which carries this */
@@ -60,6 +63,14 @@ struct wide_question {
 /* To a row, at this Unix time. */
 struct wide_question wide_question_write(struct wide_history *history, uint8_t row, bool is_removal,
                                          uint64_t unix_ms);
+/* Of the rows from `row` to before `end`. */
+struct wide_question wide_question_range(struct wide_history *history, uint8_t row, uint8_t end,
+                                         uint64_t unix_ms);
+/* What a range deletion asks of one of its rows. */
+struct wide_question wide_question_part(const struct wide_question *range, uint8_t row);
+/* Whether a write to one of the range's rows has this stamp. */
+bool wide_history_has_stamp(const struct wide_history *history, const struct wide_question *range,
+                            uint64_t stamp);
 /* The removal, which was not asked yet, becomes permanent. */
 void wide_question_make_permanent(struct wide_history *history, struct wide_question *question);
 /* Whether a permanent removal of the row was asked. */

@@ -114,12 +114,43 @@ static bool write_take(struct player *player, const struct message *answer)
     return !player->may_be_stored;
 }
 
+/* Unlike the removal of one row, one of a range that reports a loss has written nothing. */
+static bool range_take(struct player *player, const struct message *answer)
+{
+    struct wide_history *history = &player->players->history;
+    struct findings *findings = &player->players->world->findings;
+    const struct wide_question *range = &player->question;
+    const bool is_done =
+        answer != NULL && answer->type == MESSAGE_WIDE_PAGE && !answer->wide_page.more;
+    const bool has_failed = answer != NULL && answer->type == MESSAGE_STATUS;
+    if (has_failed && answer->status.newer_stamp != 0 &&
+        !wide_history_has_stamp(history, range, answer->status.newer_stamp)) {
+        findings_add(findings, "a range deletion is said to lose to a timestamp that none has");
+    }
+    player->may_be_stored = player->may_be_stored || !has_failed || answer->status.outcome_unknown;
+    for (uint8_t row = range->row; row < range->end; row++) {
+        const struct wide_question part = wide_question_part(range, row);
+        const char *problem = is_done ? wide_history_loss(history, &part, 0) : NULL;
+        if (problem != NULL) {
+            findings_add(findings, "%s (row %u of a range)", problem, row);
+        }
+        if (is_done) {
+            /* Without the report, it may have spared the greatest values of later puts. */
+            wide_history_acknowledged(history, &part, range->reports_loss ? 0 : UINT64_MAX);
+        } else if (!player->may_be_stored) {
+            wide_history_refused(history, &part);
+        }
+    }
+    return is_done || !player->may_be_stored;
+}
+
 static void answered(void *context, const struct message *answer)
 {
     struct player *player = context;
     struct wide_players *players = player->players;
     if (player->question.write != 0) {
-        if (!write_take(player, answer) && player->tries < TRIES_MAX && !players->world->is_calm) {
+        const bool is_known = (player->question.is_range ? range_take : write_take)(player, answer);
+        if (!is_known && player->tries < TRIES_MAX && !players->world->is_calm) {
             ask(player); /* with the same stamp */
             return;
         }
@@ -148,10 +179,14 @@ static struct wide_question question_make(struct wide_players *players)
     uint64_t drawn = random_under(random, 10);
     if (drawn < 6) {
         uint64_t unix_ms = caller_unix_ms(&players->caller) - random_under(random, EARLY_MAX_MS);
+        const bool is_range = drawn == 0 && random_chance(random, 500);
+        const uint8_t end = (uint8_t)random_between(random, row + 1u, WIDE_ROWS);
         struct wide_question write =
-            wide_question_write(&players->history, row, drawn < 2, unix_ms);
+            is_range ? wide_question_range(&players->history, row, end, unix_ms)
+                     : wide_question_write(&players->history, row, drawn < 2, unix_ms);
         write.reports_loss = write.write % 4 != 0;
-        if (drawn < 2 && row == WIDE_ROWS - 1 && write.write > PERMANENT_AFTER_WRITES) {
+        if (drawn < 2 && !is_range && row == WIDE_ROWS - 1 &&
+            write.write > PERMANENT_AFTER_WRITES) {
             wide_question_make_permanent(&players->history, &write);
         }
         return write;
@@ -169,7 +204,7 @@ static void turn(void *context, uint64_t argument)
     struct wide_players *players = player->players;
     (void)argument;
     if (players->world->is_calm || players->world->is_over ||
-        players->history.write_count == WIDE_WRITES_MAX) {
+        players->history.write_count + WIDE_ROWS > WIDE_WRITES_MAX) {
         return;
     }
     player->question = question_make(players);

@@ -7,6 +7,7 @@
 #include "node/core/coordinator/read/read_agreement.h"
 #include "node/core/coordinator/read/read_merge.h"
 #include "node/core/coordinator/read/read_preference.h"
+#include "node/core/coordinator/read/read_rows.h"
 #include "node/core/coordinator/read/slow_replicas.h"
 #include "node/core/coordinator/write.h"
 #include "node/core/machine/clock.h"
@@ -41,6 +42,9 @@ static void read_end(struct core *core, struct op *op, enum columba_error error,
 {
     struct coordinated_read *read = op->read;
     COLUMBA_ASSERT(error != COLUMBA_OK || consistency_is_met(&read->plan, received));
+    if (error == COLUMBA_OK && read->covers.size > 0) {
+        error = read_rows_cover(read, &core->effects.arena);
+    }
     sm_move(&read->state, moves, READ_DONE);
     op_deadline_clear(op);
     list_remove(&read->awaiting);
@@ -229,7 +233,11 @@ static void answer_take(struct coordinated_read *read, unsigned position,
                                    .more = rows->more,
                                    .row_count = rows->row_count,
                                    .packed = rows->packed,
-                                   .fingerprint = rows->fingerprint};
+                                   .fingerprint = rows->fingerprint,
+                                   .covers = rows->covers,
+                                   .dead_until = rows->dead_until,
+                                   .mark = rows->mark,
+                                   .latest = rows->latest};
     answer->skipped_read = answer->is_digest && rows->digest.size == 0;
     if (answer->is_digest && !answer->skipped_read) {
         COLUMBA_ASSERT(rows->digest.size == sizeof(answer->digest)); /* peer_rows_check */
@@ -439,6 +447,8 @@ static void read_merge_answers(struct core *core, struct op *op)
     core->counters.read_repairs += merged.repair_rows;
     read->repaired_rows += merged.repair_rows;
     read->packed = merged.packed;
+    read->covers = merged.covers;
+    read->was_merged = true;
     read->row_count = merged.row_count;
     read->more = merged.more;
     read_repair(core, op, &merged);
@@ -456,6 +466,7 @@ static bool read_try_deliver(struct core *core, struct op *op)
         return false;
     }
     read->packed = rows->packed;
+    read->covers = rows->covers;
     read->row_count = rows->row_count;
     read->more = rows->more;
     read_end(core, op, COLUMBA_OK, read->answered);
@@ -577,7 +588,9 @@ static bool answer_keep(struct op *op, unsigned position)
 {
     struct read_answer *answer = &op->read->answers[position];
     COLUMBA_ASSERT(answer->present);
-    return answer->is_digest || op_keep(op, answer->packed, &answer->packed);
+    return (answer->is_digest || op_keep(op, answer->packed, &answer->packed)) &&
+           (answer->covers.size == 0 || op_keep(op, answer->covers, &answer->covers)) &&
+           (answer->dead_until.size == 0 || op_keep(op, answer->dead_until, &answer->dead_until));
 }
 
 static void rows_answered(struct core *core, struct op *op, unsigned position,

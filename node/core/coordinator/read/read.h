@@ -42,6 +42,10 @@ struct read_answer {
     struct slice packed;
     uint8_t digest[16];
     uint64_t fingerprint;
+    struct slice covers; /* these four: as in ROWS */
+    struct slice dead_until;
+    uint64_t mark;
+    uint64_t latest;
 };
 
 /* Bit i of a bitmap stands for the partition's i-th replica. */
@@ -71,9 +75,11 @@ struct coordinated_read {
     uint64_t speculate_at_ms;
     op_next *done;
     bool shows_undecided;
+    bool was_merged;
     bool differs; /* BY_ACTIVITY, `passes`: the pages are not alike; there is no result but these */
     /* The result. */
     struct slice packed;
+    struct slice covers; /* of WIDE rows, which have them applied (read_rows.h) */
     uint32_t row_count;
     uint32_t repaired_rows; /* written to replicas that were behind */
     bool more;

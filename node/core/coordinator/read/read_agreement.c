@@ -1,19 +1,12 @@
 #include "node/core/coordinator/read/read_agreement.h"
 
 #include "base/assert.h"
-#include "base/hash.h"
+#include "node/core/machine/rows/row_reads.h"
 #include "node/core/state.h"
 #include "node/store/scan/fingerprint_scan.h"
 
 #define LACKING_MAX_PER_MILLE 250u
 #define LACKING_AVERAGED_READS 32u
-
-static void digest_of(struct slice packed, uint64_t key, uint8_t out_digest[16])
-{
-    XXH128_canonical_t canonical;
-    XXH128_canonicalFromHash(&canonical, XXH3_128bits_withSeed(packed.data, packed.size, key));
-    memcpy(out_digest, canonical.digest, 16);
-}
 
 const struct read_answer *answer_with_rows(const struct coordinated_read *read)
 {
@@ -39,13 +32,14 @@ static bool answer_agrees(const struct read_answer *answer, const struct read_an
     if (answer->is_digest) {
         return memcmp(answer->digest, digest, sizeof(answer->digest)) == 0;
     }
-    return slice_equal(answer->packed, reference->packed);
+    return slice_equal(answer->packed, reference->packed) &&
+           slice_equal(answer->covers, reference->covers);
 }
 
 bool answers_agree(const struct coordinated_read *read, const struct read_answer *reference)
 {
     COLUMBA_ASSERT(reference->present && !reference->is_digest);
-    uint8_t digest[16];
+    XXH128_canonical_t digest;
     bool is_hashed = false;
     for (unsigned i = 0; i < read->partition.replicas->count; i++) {
         const struct read_answer *answer = &read->answers[i];
@@ -53,10 +47,10 @@ bool answers_agree(const struct coordinated_read *read, const struct read_answer
             continue;
         }
         if (answer->is_digest && !answer->skipped_read && !is_hashed) {
-            digest_of(reference->packed, read->query.digest_key, digest);
+            digest = read_digest(reference->packed, reference->covers, read->query.digest_key);
             is_hashed = true;
         }
-        if (!answer_agrees(answer, reference, digest)) {
+        if (!answer_agrees(answer, reference, digest.digest)) {
             return false;
         }
     }

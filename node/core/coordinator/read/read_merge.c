@@ -1,5 +1,7 @@
 #include "node/core/coordinator/read/read_merge.h"
 
+#include <sys/param.h>
+
 #include "base/assert.h"
 #include "node/core/coordinator/read/settle.h"
 #include "node/store/row/key.h"
@@ -27,6 +29,7 @@ struct merge {
     unsigned page_count;
     struct writer out;
     size_t bytes_max; /* of the merged page, and so of each repair */
+    uint32_t rows_max;
     struct read_merged result;
 };
 
@@ -38,7 +41,7 @@ static void page_advance(struct page *page)
 static void merge_init(struct merge *merge, const struct coordinated_read *read,
                        struct arena *arena)
 {
-    *merge = (struct merge){.read = read, .arena = arena};
+    *merge = (struct merge){.read = read, .arena = arena, .rows_max = read->query.limit_rows};
     for (unsigned i = 0; i < read->partition.replicas->count; i++) {
         const struct read_answer *answer = &read->answers[i];
         if (!answer->present || answer->is_digest) {
@@ -308,8 +311,34 @@ static enum columba_error merge_row(struct merge *merge, const struct packed_row
 static bool merge_is_full(const struct merge *merge)
 {
     size_t used = (size_t)(merge->out.at - merge->out.begin);
-    return merge->result.row_count >= merge->read->query.limit_rows ||
-           used >= merge->read->query.limit_bytes;
+    return merge->result.row_count >= merge->rows_max || used >= merge->read->query.limit_bytes;
+}
+
+/* Those that lack some of the covers get them all, as one more row of their repair. */
+static enum columba_error covers_merge(struct merge *merge)
+{
+    struct slice versions[REPLICAS_MAX];
+    unsigned count = 0;
+    for (unsigned i = 0; i < merge->page_count; i++) {
+        versions[count] = merge->read->answers[merge->pages[i].position].covers;
+        count += versions[count].size > 0;
+    }
+    if (count == 0) {
+        return COLUMBA_OK;
+    }
+    struct packed_row row = {.table = TABLE_COVER};
+    enum columba_error error = row_merge(TABLE_COVER, versions, count, merge->arena, &row.row);
+    merge->result.covers = row.row;
+    merge->bytes_max += packed_row_size(&row);
+    for (unsigned i = 0; error == COLUMBA_OK && i < merge->page_count; i++) {
+        struct page *page = &merge->pages[i];
+        if (!slice_equal(merge->read->answers[page->position].covers, row.row)) {
+            error = row_add(merge, &page->repair, &row);
+            merge->result.repair_rows++;
+            merge->rows_max = MIN(merge->rows_max, WRITE_MAX_ROWS - 1);
+        }
+    }
+    return error;
 }
 
 enum columba_error read_merge(const struct coordinated_read *read, unsigned quorum,
@@ -319,6 +348,10 @@ enum columba_error read_merge(const struct coordinated_read *read, unsigned quor
     struct merge merge;
     merge_init(&merge, read, arena);
     merge.quorum = quorum;
+    const enum columba_error covered = covers_merge(&merge);
+    if (covered != COLUMBA_OK) {
+        return covered;
+    }
     uint8_t *buffer = arena_allocate(arena, merge.bytes_max);
     if (buffer == NULL) {
         return ERR_NO_MEMORY;

@@ -8,6 +8,7 @@
 
 struct read_merged {
     struct slice packed;
+    struct slice covers;
     uint32_t row_count;
     bool more;
     /* For each replica position: the rows it has to be given, packed; empty: it has all. */

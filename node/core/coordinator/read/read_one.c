@@ -33,8 +33,5 @@ void read_wide_row(struct core *core, struct op *op, const struct partition *par
 struct slice read_first_row(const struct op *op)
 {
     COLUMBA_ASSERT(op->status.error == COLUMBA_OK);
-    struct packed_reader reader;
-    struct packed_row row;
-    packed_reader_init(&reader, op->read->packed);
-    return packed_reader_next(&reader, &row) ? row.row : slice_of(NULL, 0);
+    return packed_first_row(op->read->packed);
 }

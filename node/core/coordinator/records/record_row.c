@@ -32,7 +32,7 @@ struct field_buffers {
 
 enum partition_kind record_partition_kind(uint8_t table)
 {
-    if (table == TABLE_WIDE || table == TABLE_PARTITION) {
+    if (table == TABLE_WIDE || table == TABLE_PARTITION || table == TABLE_COVER) {
         return PARTITION_WIDE;
     }
     return table < TABLE_USER ? PARTITION_CONVERSATION : PARTITION_USER;

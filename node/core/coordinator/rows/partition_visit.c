@@ -302,7 +302,7 @@ static void page_request(struct core *core, struct op *op)
     read_start(core, op, &partition, &query, visit->order->level, page_received);
 }
 
-static bool partition_is_reserved(const struct id *partition)
+bool partition_is_reserved(const struct id *partition)
 {
     const struct id reports = report_partition(id_keyspace(partition));
     const struct id index = report_index_partition(id_keyspace(partition));

@@ -38,4 +38,7 @@ struct visit_result {
 void partition_visit_begin(struct core *core, struct op *walk, struct parts *parts,
                            const struct visit_order *order, struct visit_result *result);
 
+/* Whether it has Columba's own rows, as far as its id tells. */
+bool partition_is_reserved(const struct id *partition);
+
 #endif

@@ -20,10 +20,24 @@ static bool is_ahead_of(const struct dead_run *run, uint64_t unix_ms)
     return run->unix_ms > unix_ms + CLOCK_WRONG_MS;
 }
 
-static bool run_has(const struct dead_run *run, const struct id *clustering)
+static int clustering_compare(const struct clustering *a, const struct clustering *b)
 {
-    return run->passes != PASSES_NOTHING && id_compare(&run->first, clustering) <= 0 &&
-           id_compare(clustering, &run->last) <= 0;
+    return slice_compare(clustering_slice(a), clustering_slice(b));
+}
+
+static bool run_has(const struct dead_run *run, struct slice clustering)
+{
+    return run->passes != PASSES_NOTHING &&
+           slice_compare(clustering_slice(&run->first), clustering) <= 0 &&
+           slice_compare(clustering, clustering_slice(&run->last)) <= 0;
+}
+
+struct clustering clustering_copy(struct slice bytes)
+{
+    COLUMBA_ASSERT(bytes.size > 0 && bytes.size <= WIDE_KEY_MAX_BYTES);
+    struct clustering clustering = {.size = (uint8_t)bytes.size};
+    memcpy(clustering.bytes, bytes.data, bytes.size);
+    return clustering;
 }
 
 struct id clustering_step(struct id clustering, bool is_up)
@@ -38,10 +52,40 @@ struct id clustering_step(struct id clustering, bool is_up)
     return clustering;
 }
 
+static void row_key_raise(struct clustering *key)
+{
+    if (key->size < sizeof(key->bytes)) {
+        key->bytes[key->size++] = 0;
+        return;
+    }
+    while (key->size > 0 && ++key->bytes[key->size - 1] == 0) {
+        key->size--;
+    }
+}
+
+static void row_key_lower(struct clustering *key)
+{
+    if (key->size > 0 && key->bytes[key->size - 1]-- == 0) {
+        key->size--;
+        return;
+    }
+    memset(key->bytes + key->size, UINT8_MAX, sizeof(key->bytes) - key->size);
+    key->size = sizeof(key->bytes);
+}
+
+struct clustering clustering_next(enum run_kind kind, struct clustering clustering, bool is_up)
+{
+    if (kind == RUN_OF_MESSAGES) {
+        return clustering_from_id(clustering_step(clustering_id(&clustering), is_up));
+    }
+    (is_up ? row_key_raise : row_key_lower)(&clustering);
+    return clustering;
+}
+
 static void run_keep(struct dead_runs_place *place, const struct dead_run *run)
 {
     COLUMBA_ASSERT(run->passes != PASSES_NOTHING);
-    if (id_compare(&run->first, &run->last) > 0) {
+    if (clustering_compare(&run->first, &run->last) > 0) {
         return;
     }
     for (unsigned i = 0; i < DEAD_RUN_WAYS; i++) {
@@ -54,18 +98,17 @@ static void run_keep(struct dead_runs_place *place, const struct dead_run *run)
 }
 
 /* What lies before and behind it stays. */
-static void run_cut(struct dead_runs_place *place, struct dead_run *run,
-                    const struct id *clustering)
+static void run_cut(struct dead_runs_place *place, struct dead_run *run, struct slice clustering)
 {
     COLUMBA_ASSERT(run_has(run, clustering));
     struct dead_run before = *run;
     struct dead_run behind = *run;
-    bool has_before = id_compare(&run->first, clustering) < 0;
-    bool has_behind = id_compare(clustering, &run->last) < 0;
+    bool has_before = !slice_equal(clustering_slice(&run->first), clustering);
+    bool has_behind = !slice_equal(clustering_slice(&run->last), clustering);
     run->passes = PASSES_NOTHING;
     place->is_changed = true;
-    before.last = clustering_step(*clustering, false);
-    behind.first = clustering_step(*clustering, true);
+    before.last = clustering_next(run->kind, clustering_copy(clustering), false);
+    behind.first = clustering_next(run->kind, clustering_copy(clustering), true);
     if (has_before) {
         run_keep(place, &before);
     }
@@ -75,11 +118,10 @@ static void run_cut(struct dead_runs_place *place, struct dead_run *run,
 }
 
 /* Those that pass over no more than `passes`. */
-static void runs_cut(struct dead_runs *runs, const struct id *conversation,
-                     const struct id *clustering, uint8_t passes)
+static void runs_cut(struct dead_runs *runs, const struct id *conversation, struct slice clustering,
+                     uint8_t passes)
 {
     struct dead_runs_place *place = dead_runs_place(runs, conversation);
-    place->is_met = true;
     if (!id_equal(&place->conversation, conversation)) {
         return;
     }
@@ -93,31 +135,40 @@ static void runs_cut(struct dead_runs *runs, const struct id *conversation,
 void dead_runs_write(struct dead_runs *runs, const struct id *conversation,
                      const struct id *clustering)
 {
-    runs_cut(runs, conversation, clustering, PASSES_DEAD);
+    dead_runs_place(runs, conversation)->is_met = true;
+    runs_cut(runs, conversation, slice_of(clustering->bytes, ID_BYTES), PASSES_DEAD);
 }
 
 void dead_runs_delete(struct dead_runs *runs, const struct id *conversation,
                       const struct id *clustering)
 {
-    runs_cut(runs, conversation, clustering, PASSES_OVER);
+    dead_runs_place(runs, conversation)->is_met = true;
+    runs_cut(runs, conversation, slice_of(clustering->bytes, ID_BYTES), PASSES_OVER);
+}
+
+/* The place is not met: it may have stored runs of messages, which this leaves true. */
+void dead_runs_put_row(struct dead_runs *runs, const struct id *partition, struct slice key)
+{
+    runs_cut(runs, partition, key, PASSES_DEAD);
 }
 
 /* Nothing lies between them. */
 static bool runs_meet(const struct dead_run *a, const struct dead_run *b)
 {
-    const struct dead_run *lower = id_compare(&a->first, &b->first) <= 0 ? a : b;
+    const struct dead_run *lower = clustering_compare(&a->first, &b->first) <= 0 ? a : b;
     const struct dead_run *upper = lower == a ? b : a;
-    struct id behind = clustering_step(lower->last, true);
-    return id_compare(&upper->first, &lower->last) <= 0 || id_equal(&upper->first, &behind);
+    const struct clustering behind = clustering_next(a->kind, lower->last, true);
+    return clustering_compare(&upper->first, &lower->last) <= 0 ||
+           clustering_compare(&upper->first, &behind) == 0;
 }
 
 static void run_join(struct dead_run *run, const struct dead_run *other)
 {
     COLUMBA_ASSERT(run->passes == other->passes);
-    if (id_compare(&other->first, &run->first) < 0) {
+    if (clustering_compare(&other->first, &run->first) < 0) {
         run->first = other->first;
     }
-    if (id_compare(&other->last, &run->last) > 0) {
+    if (clustering_compare(&other->last, &run->last) > 0) {
         run->last = other->last;
     }
     run->unix_ms = other->unix_ms > run->unix_ms ? other->unix_ms : run->unix_ms;
@@ -126,7 +177,8 @@ static void run_join(struct dead_run *run, const struct dead_run *other)
 void dead_runs_put(struct dead_runs *runs, const struct id *conversation,
                    const struct dead_run *run)
 {
-    COLUMBA_ASSERT(run->passes != PASSES_NOTHING && id_compare(&run->first, &run->last) <= 0);
+    COLUMBA_ASSERT(run->passes != PASSES_NOTHING &&
+                   clustering_compare(&run->first, &run->last) <= 0);
     COLUMBA_ASSERT(run->passes <= PASSES_DEAD);
     struct dead_runs_place *place = dead_runs_place(runs, conversation);
     if (!id_equal(&place->conversation, conversation)) {
@@ -137,7 +189,7 @@ void dead_runs_put(struct dead_runs *runs, const struct id *conversation,
     struct dead_run joined = *run;
     for (unsigned i = 0; i < DEAD_RUN_WAYS; i++) {
         struct dead_run *known = &place->runs[i];
-        if (known->passes == run->passes && runs_meet(known, &joined)) {
+        if (known->passes == run->passes && known->kind == run->kind && runs_meet(known, &joined)) {
             if (!is_ahead_of(known, run->unix_ms)) {
                 run_join(&joined, known);
             }
@@ -147,18 +199,13 @@ void dead_runs_put(struct dead_runs *runs, const struct id *conversation,
     run_keep(place, &joined);
 }
 
-static struct slice id_slice(const struct id *id)
-{
-    return slice_of(id->bytes, ID_BYTES);
-}
-
 const struct dead_run *dead_runs_ahead(const struct dead_runs *runs, const struct id *conversation,
                                        const struct dead_runs_view *view, struct slice begin,
                                        struct slice end)
 {
     COLUMBA_ASSERT(view->passes != PASSES_NOTHING);
-    COLUMBA_ASSERT(begin.size == 0 || begin.size == ID_BYTES);
-    COLUMBA_ASSERT(end.size == 0 || end.size == ID_BYTES);
+    COLUMBA_ASSERT(view->kind != RUN_OF_MESSAGES ||
+                   (begin.size % ID_BYTES) + (end.size % ID_BYTES) == 0);
     const struct dead_runs_place *place = &runs->places[place_number(conversation)];
     const struct dead_run *ahead = NULL;
     if (!id_equal(&place->conversation, conversation)) {
@@ -167,12 +214,12 @@ const struct dead_run *dead_runs_ahead(const struct dead_runs *runs, const struc
     for (unsigned i = 0; i < DEAD_RUN_WAYS; i++) {
         const struct dead_run *run = &place->runs[i];
         bool is_usable = run->passes != PASSES_NOTHING && run->passes <= (uint8_t)view->passes &&
-                         !is_ahead_of(run, view->unix_ms) &&
-                         slice_compare(id_slice(&run->last), begin) >= 0 &&
-                         (end.size == 0 || slice_compare(id_slice(&run->first), end) < 0);
-        if (is_usable &&
-            (ahead == NULL || (view->backwards ? id_compare(&run->last, &ahead->last) > 0
-                                               : id_compare(&run->first, &ahead->first) < 0))) {
+                         run->kind == view->kind && !is_ahead_of(run, view->unix_ms) &&
+                         slice_compare(clustering_slice(&run->last), begin) >= 0 &&
+                         (end.size == 0 || slice_compare(clustering_slice(&run->first), end) < 0);
+        if (is_usable && (ahead == NULL ||
+                          (view->backwards ? clustering_compare(&run->last, &ahead->last) > 0
+                                           : clustering_compare(&run->first, &ahead->first) < 0))) {
             ahead = run;
         }
     }

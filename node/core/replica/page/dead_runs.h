@@ -4,6 +4,8 @@
  * for; nothing rests on it, and what it has forgotten is found again by the next page. It outlives
  * the process (dead_runs_kept.h).
  *
+ * Runs of an application's rows are kept here too, but only in memory (dead_rows.h).
+ *
  * A run is true as long as no message is written into it, so a write cuts the runs that it meets. A
  * scan may have missed a write that was under way: a run that it found is only taken if nothing was
  * written to the conversation (machine/last_writes.h) since the last commit before
@@ -18,9 +20,10 @@
 #include <stdbool.h>
 
 #include "base/id.h"
+#include "base/limits.h"
 #include "node/store/scan/scan.h"
 
-/* Conversations with such runs in which pages are read now. 104 KiB. */
+/* Conversations with such runs in which pages are read now. 840 KiB. */
 #define DEAD_RUN_PLACES 256u
 #define DEAD_RUN_WAYS 8u
 /* Shorter ones are passed over row by row. */
@@ -29,12 +32,49 @@
 /* The next clustering, or the one before. */
 struct id clustering_step(struct id clustering, bool is_up);
 
+/* Runs of different kinds say nothing about each other. */
+enum run_kind : uint8_t {
+    RUN_OF_MESSAGES,
+    RUN_OF_ROWS,        /* that are dead on a quorum */
+    RUN_OF_ROWS_AT_ONE, /* that are dead here */
+    RUN_OF_SWEPT_ROWS,  /* that have no column left here, even without the covers */
+};
+
+/* Of a message or of an application's row. */
+struct clustering {
+    uint8_t size;
+    uint8_t bytes[WIDE_KEY_MAX_BYTES];
+};
+
+struct clustering clustering_copy(struct slice bytes);
+/* As clustering_step, for the keys of that kind. For rows, the empty key lies between the highest
+ * and the lowest one. */
+struct clustering clustering_next(enum run_kind kind, struct clustering clustering, bool is_up);
+
+static inline struct slice clustering_slice(const struct clustering *clustering)
+{
+    return slice_of(clustering->bytes, clustering->size);
+}
+
+static inline struct clustering clustering_from_id(struct id id)
+{
+    return clustering_copy(slice_of(id.bytes, ID_BYTES));
+}
+
+static inline struct id clustering_id(const struct clustering *clustering)
+{
+    struct id id;
+    memcpy(id.bytes, clustering->bytes, ID_BYTES);
+    return id;
+}
+
 /* From one clustering to another, both among them; no message need be there. */
 struct dead_run {
-    struct id first;
-    struct id last;
+    struct clustering first;
+    struct clustering last;
     uint64_t unix_ms; /* they were over by then */
     uint8_t passes;   /* enum scan_passes; 0: free */
+    enum run_kind kind;
 };
 
 struct dead_runs_place {
@@ -54,12 +94,20 @@ struct dead_runs {
 
 struct dead_runs_place *dead_runs_place(struct dead_runs *runs, const struct id *conversation);
 
+/* False: it has none. */
+static inline bool dead_runs_are_of(struct dead_runs *runs, const struct id *conversation)
+{
+    return id_equal(&dead_runs_place(runs, conversation)->conversation, conversation);
+}
+
 /* A message, or a change that is no deletion, goes into the open batch. */
 void dead_runs_write(struct dead_runs *runs, const struct id *conversation,
                      const struct id *clustering);
 /* … or a deletion, which only those pages show that want deleted messages. */
 void dead_runs_delete(struct dead_runs *runs, const struct id *conversation,
                       const struct id *clustering);
+/* A put into an application's row goes into the open batch. */
+void dead_runs_put_row(struct dead_runs *runs, const struct id *partition, struct slice key);
 /* Joined with those that it meets or follows. */
 void dead_runs_put(struct dead_runs *runs, const struct id *conversation,
                    const struct dead_run *run);
@@ -68,6 +116,7 @@ struct dead_runs_view {
     enum scan_passes passes;
     uint64_t unix_ms;
     bool backwards;
+    enum run_kind kind;
 };
 /* The first run with nothing to be read for such a page, of those that begin before `end` and end
  * behind `begin` (clusterings; `end` may be empty). NULL: none is known. */

@@ -18,11 +18,11 @@ static struct slice place_encode(const struct dead_runs_place *place, uint8_t *b
     writer_id(&writer, &place->conversation);
     for (unsigned i = 0; i < DEAD_RUN_WAYS; i++) {
         const struct dead_run *run = &place->runs[i];
-        if (run->passes != PASSES_NOTHING) {
+        if (run->passes != PASSES_NOTHING && run->kind == RUN_OF_MESSAGES) {
             writer_u8(&writer, run->passes);
             writer_u64(&writer, run->unix_ms);
-            writer_id(&writer, &run->first);
-            writer_id(&writer, &run->last);
+            writer_bytes(&writer, clustering_slice(&run->first));
+            writer_bytes(&writer, clustering_slice(&run->last));
         }
     }
     COLUMBA_ASSERT(!writer.failed);
@@ -62,10 +62,12 @@ static bool place_decode(struct slice row, struct dead_runs_place *out_place)
         struct dead_run *run = &place.runs[i];
         run->passes = reader_u8(&reader);
         run->unix_ms = reader_u64(&reader);
-        run->first = reader_id(&reader);
-        run->last = reader_id(&reader);
+        const struct id first = reader_id(&reader);
+        const struct id last = reader_id(&reader);
+        run->first = clustering_from_id(first);
+        run->last = clustering_from_id(last);
         is_valid = run->passes != PASSES_NOTHING && run->passes <= PASSES_DEAD &&
-                   id_compare(&run->first, &run->last) <= 0;
+                   id_compare(&first, &last) <= 0;
     }
     *out_place = place;
     return is_valid && !reader.failed && reader_left(&reader) == 0;

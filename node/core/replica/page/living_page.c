@@ -127,8 +127,8 @@ static void run_note(struct core *core, const struct living_page *page, const st
 {
     const struct id *conversation = &page->query.partition;
     bool is_ascending = id_compare(from, to) <= 0;
-    const struct dead_run run = {.first = is_ascending ? *from : *to,
-                                 .last = is_ascending ? *to : *from,
+    const struct dead_run run = {.first = clustering_from_id(is_ascending ? *from : *to),
+                                 .last = clustering_from_id(is_ascending ? *to : *from),
                                  .unix_ms = page->query.unix_ms,
                                  .passes = (uint8_t)page->query.passes};
     if (last_writes_get(&core->last_writes, conversation, TABLE_MESSAGE, TABLE_MESSAGE) <=
@@ -278,14 +278,14 @@ static void page_go_on(struct core *core, struct op *op)
                   ? NULL
                   : dead_runs_ahead(&core->dead_runs, &page->query.partition, &view,
                                     bound_slice(&begin), bound_slice(&end));
-        if (run != NULL && is_backwards(page)) {
-            begin = bound_behind(&run->last);
-        } else if (run != NULL) {
-            end = bound_at(&run->first);
+        if (run != NULL) {
+            const struct id near = clustering_id(is_backwards(page) ? &run->last : &run->first);
+            begin = is_backwards(page) ? bound_behind(&near) : begin;
+            end = is_backwards(page) ? end : bound_at(&near);
         }
         is_there = run != NULL && range_is_empty(&begin, &end);
         if (is_there) {
-            page->passed = is_backwards(page) ? run->first : run->last;
+            page->passed = clustering_id(is_backwards(page) ? &run->first : &run->last);
             page->has_passed = page->is_next = true;
             page_pass(page, &page->passed);
         }

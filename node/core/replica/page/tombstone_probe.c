@@ -29,7 +29,7 @@ void tombstone_probe_note(struct tombstone_probe *probe, const struct probe_orig
     if (!probe->is_running || !id_equal(&probe->origin.conversation, &message->conversation)) {
         return;
     }
-    struct dead_run *range = &probe->unwritten;
+    struct probed_run *range = &probe->unwritten;
     const int order = id_compare(&message->clustering, &probe->origin.clustering);
     if (order < 0) {
         range->first = id_max(range->first, clustering_step(message->clustering, true));
@@ -44,9 +44,12 @@ static void probe_end(struct core *core, struct op *op)
 {
     struct tombstone_probe *probe = &core->tombstone_probe;
     if (probe->has_found && probe->unwritten.passes != PASSES_NOTHING) {
-        probe->run.first = id_max(probe->run.first, probe->unwritten.first);
-        probe->run.last = id_min(probe->run.last, probe->unwritten.last);
-        dead_runs_put(&core->dead_runs, &probe->origin.conversation, &probe->run);
+        const struct dead_run run = {
+            .first = clustering_from_id(id_max(probe->run.first, probe->unwritten.first)),
+            .last = clustering_from_id(id_min(probe->run.last, probe->unwritten.last)),
+            .unix_ms = probe->run.unix_ms,
+            .passes = PASSES_DEAD};
+        dead_runs_put(&core->dead_runs, &probe->origin.conversation, &run);
     }
     probe->is_running = false;
     op_end(core, op);
@@ -66,8 +69,8 @@ static void known_run_jump(struct core *core)
     const struct dead_run *known =
         dead_runs_ahead(&core->dead_runs, &probe->origin.conversation, &view,
                         slice_of(edge->bytes, ID_BYTES), slice_of(NULL, 0));
-    if (known != NULL && id_compare(&known->first, edge) <= 0) {
-        *edge = probe->backwards ? known->first : known->last;
+    if (known != NULL && id_bytes_compare(known->first.bytes, edge->bytes) <= 0) {
+        *edge = clustering_id(probe->backwards ? &known->first : &known->last);
         if (known->unix_ms > probe->run.unix_ms) {
             probe->run.unix_ms = known->unix_ms;
         }
@@ -154,8 +157,7 @@ void tombstone_probe_tick(struct core *core)
                                       .unwritten.passes = PASSES_DEAD,
                                       .run = {.first = origin.clustering,
                                               .last = origin.clustering,
-                                              .unix_ms = clock_message_ms(core),
-                                              .passes = PASSES_DEAD}};
+                                              .unix_ms = clock_message_ms(core)}};
     memset(probe->unwritten.last.bytes, UINT8_MAX, ID_BYTES);
     /* Earlier writes must be in the store, because only later ones narrow `unwritten`. */
     batch_wait_op(&core->batch, op, probe_scan);

@@ -18,6 +18,14 @@ struct probe_origin {
     struct id clustering;
 };
 
+/* As a dead_run. */
+struct probed_run {
+    struct id first;
+    struct id last;
+    uint64_t unix_ms;
+    uint8_t passes;
+};
+
 struct tombstone_probe {
     struct probe_origin next;
     uint32_t deletions; /* since the last probe began */
@@ -27,8 +35,8 @@ struct tombstone_probe {
     /* Of the running probe. */
     struct probe_origin origin;
     bool backwards;
-    struct dead_run run;
-    struct dead_run unwritten; /* around the origin; scans may have missed writes outside it */
+    struct probed_run run;
+    struct probed_run unwritten; /* around the origin; scans may have missed writes outside it */
 };
 
 /* A row of a message has entered the open batch. */

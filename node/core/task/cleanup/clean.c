@@ -5,6 +5,7 @@
 #include "node/core/replica/log/fold.h"
 #include "node/core/state.h"
 #include "node/core/task/cleanup/cache_sweep.h"
+#include "node/core/task/cleanup/index_sweep.h"
 #include "node/core/task/repair/hint_replay.h"
 
 #define FOLD_USERS 256u
@@ -73,7 +74,7 @@ static void range_pass(struct core *core, uint64_t last)
     core->clean.from.size = 0;
     core->clean.are_tables_dropped = false;
     core->clean.are_rows_gone = last == UINT64_MAX;
-    if (core->clean.are_rows_gone && !core->clean.are_caches_stale) {
+    if (core->clean.are_rows_gone && !core->clean.are_caches_stale && !core->clean.is_index_stale) {
         clean_end(core);
     }
 }
@@ -119,6 +120,7 @@ static void tables_drop(struct core *core, struct op *op, uint64_t last)
                                      .limit_bytes = 1};
     core->clean.last = last;
     core->clean.are_caches_stale = true;
+    core->clean.is_index_stale = true;
     op->read_done = tables_dropped;
     if (!effects_read(&core->effects, op_reference(op), &query)) {
         step_over_later(core, op);
@@ -146,6 +148,8 @@ static void keys_found(struct core *core, struct op *op, const struct event *eve
         COLUMBA_ASSERT(!reader.failed);
         COLUMBA_ASSERT(key.size <= KEY_MAX_BYTES); /* of our own store */
         is_done = batch_write(core, removal, key, slice_of(NULL, 0));
+        core->clean.is_index_stale |=
+            removal == EFFECT_DROP && row_key_table(key) == TABLE_PARTITION;
         if (is_done) {
             rows++;
             core->clean.from.size = (uint8_t)key.size;
@@ -282,7 +286,7 @@ static bool step_begin(struct core *core, uint64_t last)
 static void caches_sweep(struct core *core)
 {
     struct clean *clean = &core->clean;
-    if (cache_sweep_step(core, &clean->cache_bucket)) {
+    if (!clean->are_caches_stale || cache_sweep_step(core, &clean->cache_bucket)) {
         clean->are_caches_stale = false;
         clean_end(core);
         return;
@@ -290,6 +294,25 @@ static void caches_sweep(struct core *core)
     struct op *op = op_begin_coordinated(core);
     if (op != NULL) {
         clean->is_running = true;
+        step_over_later(core, op);
+    }
+}
+
+static void entries_found(struct core *core, struct op *op, const struct event *event)
+{
+    core->clean.is_index_stale = !index_sweep_take(core, event, &core->clean.from);
+    step_over_later(core, op);
+}
+
+static void index_sweep(struct core *core)
+{
+    struct op *op = op_begin_coordinated(core);
+    if (op == NULL) {
+        return;
+    }
+    core->clean.is_running = true;
+    op->read_done = entries_found;
+    if (!index_sweep_request(core, op, &core->clean.from)) {
         step_over_later(core, op);
     }
 }
@@ -324,7 +347,7 @@ void clean_tick(struct core *core)
     core->cluster.has_let_go = true;
     while (!clean->is_done && !clean->is_running) {
         if (clean->are_rows_gone) {
-            caches_sweep(core);
+            (clean->is_index_stale ? index_sweep : caches_sweep)(core);
             return;
         }
         const struct ring_range range = placement_range_at(cluster->topology, clean->token);

@@ -6,6 +6,7 @@
  *   users' logs are folded   else their events would become rows when those are gone
  *   hints                    for hosts that have left
  *   rows                     of ranges that it is no replica of, and where no keyspace is any more
+ *   the table index          loses the entries of those rows, if there were any
  *
  * It goes through all of them, so whatever an earlier change, or a crash in the midst of this, left
  * there goes as well.
@@ -36,6 +37,7 @@ struct clean {
     bool are_tables_dropped; /* of the ranges that are looked at */
     bool are_caches_stale;   /* cache_sweep.h */
     bool are_rows_gone;
+    bool is_index_stale; /* index_sweep.h */
     uint32_t cache_bucket;
     uint64_t rest_until_ms; /* 0: it does not rest */
     uint64_t last; /* token of the ranges that are looked at, once their tables are dropped */

@@ -188,10 +188,11 @@ static enum columba_error refusal_of(const struct message *message, uint64_t id,
 
 static bool is_for_core(enum message_type type, enum peer_role role)
 {
-    static const char of_nodes[] = " READ_BATCH"
-                                   " WRITE READ FANOUT LOG_READ LOGS_READ LISTENING COMPARE COLLECT"
-                                   " ACTIVITY LAST_SEEN"
-                                   " KEYS_READ BALLOT OUTBOX_DONE TELL NEWS RELAYED REPAIR_NOTE ";
+    static const char of_nodes[] =
+        " READ_BATCH"
+        " WRITE READ FANOUT LOG_READ LOGS_READ LISTENING COMPARE COLLECT"
+        " ACTIVITY LAST_SEEN"
+        " KEYS_READ BALLOT OUTBOX_DONE TELL NEWS RELAYED DEAD_RUN REPAIR_NOTE ";
     return role == ROLE_NODE ? strstr(of_nodes, printed(" %s ", message_type_name(type))) != NULL
                              : role == ROLE_CLIENT && request_kind_of(type) != NULL;
 }

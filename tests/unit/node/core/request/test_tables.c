@@ -3,7 +3,9 @@
 
 #include <stdio.h>
 
+#include "base/cluster_format.h"
 #include "node/core/machine/background.h"
+#include "node/core/state.h"
 #include "node/store/row/truncation.h"
 #include "proto/device_keys.h"
 #include "proto/report.h"
@@ -217,7 +219,7 @@ static void a_name_costs_a_put_no_read_and_no_commit(void **state)
     const unsigned reads = solo.reads;
     const unsigned commits = solo.commits;
     assert_asked(WRITE(ANN, .key = TEXT("a"), .columns = CITY), COLUMBA_OK);
-    assert_int_equal(solo.reads, reads + 1);
+    assert_int_equal(solo.reads, reads + 2); /* the covers and the row */
     assert_int_equal(solo.commits, commits + 1);
     assert_true(is_named(ANN));
     assert_asked(MESSAGE(WIDE_WRITE, .wide_write = {id_of(BEN), TEXT("a"), CITY, .name = OTHER}),
@@ -439,9 +441,65 @@ static void a_walk_rests_while_clients_are_delayed(void **state)
     assert_non_null(solo_answer(prompt));
 }
 
+/* ---- the index ---- */
+
+static void partitions_put(unsigned first, unsigned count)
+{
+    for (unsigned i = first; i < first + count; i++) {
+        char name[32];
+        const int size = snprintf(name, sizeof(name), "orders2%c%u", 0, i);
+        assert_asked(WRITE(slice_of(name, (size_t)size), .key = TEXT("a"), .columns = CITY),
+                     COLUMBA_OK);
+    }
+}
+
+static void watch_complete(void)
+{
+    for (unsigned i = 0; i < 100 && !solo.core->row_watch.is_complete; i++) {
+        (void)shown(ANN);
+        solo_wait(10);
+    }
+    assert_true(solo.core->row_watch.is_complete);
+}
+
+static unsigned looked_for_one_row(uint32_t selection, struct slice tables)
+{
+    const unsigned before = solo.rows_looked;
+    assert_int_equal(count(selection, tables, 0).rows, 1);
+    return solo.rows_looked - before;
+}
+
+static void a_small_table_costs_the_same_among_many_partitions(void **state)
+{
+    (void)state;
+    assert_asked(WRITE(ANN, .key = TEXT("a"), .columns = CITY), COLUMBA_OK);
+    partitions_put(0, 10);
+    watch_complete();
+    const unsigned of_table = looked_for_one_row(PARTITIONS_OF_TABLE, ORDERS);
+    const unsigned of_others = looked_for_one_row(PARTITIONS_OF_OTHER_TABLES, TEXT("\7orders2"));
+    partitions_put(10, 990);
+    assert_int_equal(looked_for_one_row(PARTITIONS_OF_TABLE, ORDERS), of_table);
+    assert_int_equal(looked_for_one_row(PARTITIONS_OF_OTHER_TABLES, TEXT("\7orders2")), of_others);
+    assert_int_equal(count(PARTITIONS_OF_OTHER_TABLES, NOTHING, 0).rows, 1001);
+    assert_int_equal(count(PARTITIONS_OF_TABLE, TEXT("\7orders2\6orders\7orders2"), 0).rows, 1001);
+}
+
+static void names_from_before_the_index_are_listed(void **state)
+{
+    (void)state;
+    core_format_set(solo.core, ROW_WATCH_SINCE - 1);
+    partitions_put(0, 30);
+    assert_int_equal(count(PARTITIONS_OF_OTHER_TABLES, NOTHING, 7).rows, 30);
+    core_format_set(solo.core, ROW_WATCH_SINCE);
+    watch_complete();
+    assert_int_equal(count(PARTITIONS_OF_OTHER_TABLES, NOTHING, 7).rows, 30);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        TEST(a_small_table_costs_the_same_among_many_partitions),
+        TEST(names_from_before_the_index_are_listed),
         TEST(a_batch_puts_and_deletes_in_one_commit),
         TEST(one_full_row_rejects_the_whole_batch),
         TEST(a_batch_and_a_put_do_not_overfill_a_row_together),

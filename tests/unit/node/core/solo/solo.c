@@ -223,6 +223,7 @@ static void read_next(void)
                               .read_done = {.read_id = read->id, .error = solo.read_error}};
     }
     solo.rows_read += found.row_count;
+    solo.rows_looked += found.looked;
     solo_step(&done);
     found_destroy(&found);
 }

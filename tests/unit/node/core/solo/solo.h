@@ -51,7 +51,7 @@ struct solo {
     uint64_t read_takes_ms;
     void (*before_read)(const struct read_query *query);
     void (*while_committing)(void); /* once */
-    unsigned reads, rows_read, commits, puts;
+    unsigned reads, rows_read, rows_looked, commits, puts;
     /* Counted down; the one at which it gets to 0 fails. */
     unsigned failing_read, failing_allocation;
     /* What it has said, and the devices that it has woken. */

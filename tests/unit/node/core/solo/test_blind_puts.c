@@ -46,7 +46,7 @@ static unsigned reads_of_puts(unsigned count, size_t bytes)
 /* Puts make the replica load its watch. */
 static void watch_load(void)
 {
-    (void)reads_of_puts(WATCH_LOAD_AFTER_READS, 1);
+    (void)reads_of_puts(WATCH_LOAD_AFTER_MISSES, 1);
     for (unsigned i = 0; i < 50; i++) {
         solo_wait(10);
     }
@@ -116,7 +116,7 @@ static struct cell cell_at(uint64_t stamp)
 static void few_small_puts_read_and_all_large_ones(void **state)
 {
     (void)state;
-    assert_int_equal(reads_of_puts(10, 1), 10);
+    assert_int_equal(reads_of_puts(10, 1), 2 * 10); /* the covers and the row */
     blind_puts_begin();
     const struct core_counters before = solo_counters();
     const unsigned reads = reads_of_puts(2000, 200);
@@ -231,7 +231,7 @@ static void every_put_reads_while_an_older_release_may_open_the_store(void **sta
     (void)state;
     core_format_set(solo.core, ROW_WATCH_SINCE - 1);
     watch_load();
-    assert_int_equal(reads_of_puts(100, 1), 100);
+    assert_int_equal(reads_of_puts(100, 1), 2 * 100); /* the covers and the row */
 }
 
 static unsigned chunks_read;

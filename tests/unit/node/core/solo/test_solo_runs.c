@@ -23,7 +23,9 @@ static void run_put(unsigned first, unsigned last, uint64_t unix_ms)
 {
     const struct id club = CLUB;
     dead_runs_put(&solo.core->dead_runs, &club,
-                  &(struct dead_run){place(first), place(last), unix_ms, PASSES_DEAD});
+                  &(struct dead_run){clustering_from_id(place(first)),
+                                     clustering_from_id(place(last)), unix_ms, PASSES_DEAD,
+                                     RUN_OF_MESSAGES});
 }
 
 /* The one that has this place; NULL: none. */
@@ -66,7 +68,7 @@ static void runs_are_joined_where_they_meet_and_cut_where_a_message_comes(void *
             }
         }
         for (unsigned backwards = 0; backwards <= 1; backwards++) {
-            struct dead_runs_view view = {PASSES_DEAD, 1, backwards};
+            struct dead_runs_view view = {PASSES_DEAD, 1, backwards, RUN_OF_MESSAGES};
             assert_ptr_equal(dead_runs_ahead(&solo.core->dead_runs, &club, &view, NOTHING, NOTHING),
                              ends[backwards]);
             /* Not for who wants deleted messages, nor for another conversation in its place. */
@@ -400,7 +402,8 @@ static void runs_of_all_conversations_are_stored_as_they_are_when_there_is_memor
     void **state)
 {
     (void)state;
-    const struct dead_run run = {place(1), place(3), 7, PASSES_OVER};
+    const struct dead_run run = {clustering_from_id(place(1)), clustering_from_id(place(3)), 7,
+                                 PASSES_OVER, RUN_OF_MESSAGES};
     const struct id conversations[] = {{{1, 0, 0, 0}}, {{1, 0, 0, DEAD_RUN_PLACES - 1}}};
     for (unsigned at = 0; at <= 6; at++) {
         solo_reopen(0, 1);
@@ -415,11 +418,11 @@ static void runs_of_all_conversations_are_stored_as_they_are_when_there_is_memor
         solo_wait(DEAD_RUNS_KEEP_MS);
         solo_start();
         for (size_t i = 0; i < COUNT_OF(conversations); i++) {
-            const struct dead_run *kept =
-                dead_runs_ahead(&solo.core->dead_runs, &conversations[i],
-                                &(struct dead_runs_view){PASSES_OVER, 7, false}, NOTHING, NOTHING);
+            const struct dead_run *kept = dead_runs_ahead(
+                &solo.core->dead_runs, &conversations[i],
+                &(struct dead_runs_view){PASSES_OVER, 7, false, RUN_OF_MESSAGES}, NOTHING, NOTHING);
             assert_non_null(kept);
-            assert_memory_equal(kept, &run, offsetof(struct dead_run, passes));
+            assert_memory_equal(kept, &run, offsetof(struct dead_run, last) + sizeof run.last);
         }
     }
     solo_disk_breaks();
@@ -463,11 +466,15 @@ static void runs_of_another_kind_clock_or_conversation_are_not_joined_and_a_mess
     struct id club = CLUB, other = CLUB;
     const struct id third = place(3);
     other.bytes[ID_BYTES - 1]++;
-    dead_runs_put(runs, &other, &(struct dead_run){place(8), place(9), 1, PASSES_DEAD});
+    dead_runs_put(runs, &other,
+                  &(struct dead_run){clustering_from_id(place(8)), clustering_from_id(place(9)), 1,
+                                     PASSES_DEAD, RUN_OF_MESSAGES});
     dead_runs_write(runs, &club, &third);
     run_put(4, 6, DAY_MS);
     run_put(1, 4, 1);
-    dead_runs_put(runs, &club, &(struct dead_run){place(2), place(4), 1, PASSES_OVER});
+    dead_runs_put(runs, &club,
+                  &(struct dead_run){clustering_from_id(place(2)), clustering_from_id(place(4)), 1,
+                                     PASSES_OVER, RUN_OF_MESSAGES});
     dead_runs_write(runs, &club, &third);
     for (unsigned at = 1; at <= 9; at++) {
         assert_int_equal(run_at(at, 1) != NULL, at <= 4 && at != 3);
@@ -525,10 +532,11 @@ static void the_runs_of_every_place_are_read_back_but_not_over_those_that_were_f
     void **state)
 {
     (void)state;
-    const struct dead_runs_view view = {PASSES_DEAD, 1, false};
+    const struct dead_runs_view view = {PASSES_DEAD, 1, false, RUN_OF_MESSAGES};
     for (unsigned i = 0; i < DEAD_RUN_PLACES; i++) {
         dead_runs_put(&solo.core->dead_runs, &(struct id){{1, 0, 0, (uint8_t)i}},
-                      &(struct dead_run){place(i), place(i), 1, PASSES_OVER});
+                      &(struct dead_run){clustering_from_id(place(i)), clustering_from_id(place(i)),
+                                         1, PASSES_OVER, RUN_OF_MESSAGES});
     }
     solo_wait(SECOND_MS);
     solo.holds_reads = true;
@@ -577,9 +585,10 @@ static void a_deletion_cuts_a_run_of_what_is_over(void **state)
 {
     (void)state;
     const struct id club = CLUB;
-    struct dead_run run = {.unix_ms = 1, .passes = PASSES_OVER};
-    assert_true(id_from_slice(message_key(message_at(100)), &run.first));
-    assert_true(id_from_slice(message_key(message_at(1)), &run.last));
+    const struct dead_run run = {.first = clustering_copy(message_key(message_at(100))),
+                                 .last = clustering_copy(message_key(message_at(1))),
+                                 .unix_ms = 1,
+                                 .passes = PASSES_OVER};
     dead_runs_put(&solo.core->dead_runs, &club, &run);
     deleted_put(50, 51);
     assert_int_equal(lasting_count(), 1);
@@ -617,13 +626,15 @@ static void of_a_run_within_another_the_outer_one_is_met_first_either_way(void *
     (void)state;
     const struct id club = CLUB;
     dead_runs_put(&solo.core->dead_runs, &club,
-                  &(struct dead_run){place(3), place(4), 1, PASSES_OVER});
+                  &(struct dead_run){clustering_from_id(place(3)), clustering_from_id(place(4)), 1,
+                                     PASSES_OVER, RUN_OF_MESSAGES});
     run_put(1, 8, 1);
     for (unsigned backwards = 0; backwards <= 1; backwards++) {
-        assert_ptr_equal(dead_runs_ahead(&solo.core->dead_runs, &club,
-                                         &(struct dead_runs_view){PASSES_DEAD, 1, backwards},
-                                         NOTHING, NOTHING),
-                         run_at(1, 1));
+        assert_ptr_equal(
+            dead_runs_ahead(&solo.core->dead_runs, &club,
+                            &(struct dead_runs_view){PASSES_DEAD, 1, backwards, RUN_OF_MESSAGES},
+                            NOTHING, NOTHING),
+            run_at(1, 1));
     }
 }
 

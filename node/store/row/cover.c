@@ -1,0 +1,137 @@
+#include "node/store/row/cover.h"
+
+#include <sys/param.h>
+
+#include "base/assert.h"
+
+struct slice cover_encode(const struct cover *cover, uint8_t buffer[COVER_ROW_BYTES])
+{
+    COLUMBA_ASSERT(cover->stamp != 0 && cover->from.size <= UINT8_MAX);
+    uint8_t bytes[SUBKEY_RANGE_MAX_BYTES];
+    struct writer range = writer_of(bytes, sizeof(bytes));
+    writer_u8(&range, (uint8_t)cover->from.size);
+    writer_bytes(&range, cover->from);
+    writer_bytes(&range, cover->to);
+    const struct cell cell = {.column = cover->begins_generation ? COLUMN_COVER_ALL
+                                                                 : COLUMN_COVER_STAMPED,
+                              .subkey = writer_done(&range),
+                              .timestamp = cover->stamp};
+    struct row_writer row;
+    row_writer_init(&row, buffer, COVER_ROW_BYTES);
+    row_writer_cell(&row, &cell);
+    COLUMBA_ASSERT(!range.failed && !row.writer.failed);
+    return row_writer_done(&row);
+}
+
+static struct cover cover_of(const struct cell *cell)
+{
+    const struct slice range = cell->subkey;
+    COLUMBA_ASSERT(range.size > 0 && range.data[0] < range.size); /* row_check */
+    const size_t to_at = 1 + (size_t)range.data[0];
+    return (struct cover){.from = slice_of(range.data + 1, range.data[0]),
+                          .to = slice_of(range.data + to_at, range.size - to_at),
+                          .stamp = cell->timestamp,
+                          .begins_generation = cell->column == COLUMN_COVER_ALL};
+}
+
+static bool ends_before(const struct cover *a, const struct cover *b)
+{
+    return a->to.size > 0 && (b->to.size == 0 || slice_compare(a->to, b->to) < 0);
+}
+
+static bool cover_includes(const struct cover *outer, const struct cover *inner)
+{
+    return outer->stamp >= inner->stamp &&
+           (outer->begins_generation || !inner->begins_generation) &&
+           slice_compare(outer->from, inner->from) <= 0 && !ends_before(outer, inner);
+}
+
+static uint32_t includers_count(struct slice covers, const struct cover *cover)
+{
+    struct row_reader reader;
+    struct cell cell;
+    uint32_t count = 0;
+    const bool is_row = row_reader_init(&reader, covers);
+    while (is_row && row_reader_next(&reader, &cell)) {
+        const struct cover other = cover_of(&cell);
+        count += cover_includes(&other, cover);
+    }
+    return count;
+}
+
+bool covers_include(struct slice covers, const struct cover *cover)
+{
+    return includers_count(covers, cover) > 0;
+}
+
+struct cover covers_span(struct slice covers)
+{
+    struct row_reader reader;
+    struct cell cell;
+    const bool has_cover = row_reader_init(&reader, covers) && row_reader_next(&reader, &cell);
+    COLUMBA_ASSERT(has_cover);
+    struct cover span = cover_of(&cell);
+    while (row_reader_next(&reader, &cell)) {
+        const struct cover cover = cover_of(&cell);
+        span.from = slice_compare(cover.from, span.from) < 0 ? cover.from : span.from;
+        span.to = ends_before(&span, &cover) ? cover.to : span.to;
+    }
+    return span;
+}
+
+struct slice covers_deletion(struct slice covers, struct slice key,
+                             uint8_t buffer[TRUNCATION_ROW_BYTES])
+{
+    struct row_reader reader;
+    struct cell cell;
+    uint64_t stamp = 0;
+    uint64_t generation = 0;
+    const bool is_row = row_reader_init(&reader, covers);
+    while (is_row && row_reader_next(&reader, &cell)) {
+        const struct cover cover = cover_of(&cell);
+        if (slice_compare(cover.from, key) <= 0 &&
+            (cover.to.size == 0 || slice_compare(key, cover.to) < 0)) {
+            stamp = MAX(stamp, cover.stamp);
+            generation = cover.begins_generation ? MAX(generation, cover.stamp) : generation;
+        }
+    }
+    return stamp == 0 ? slice_of(nullptr, 0) : truncation_deletion(stamp, generation, buffer);
+}
+
+enum columba_error covers_apply(struct slice covers, struct slice key, struct arena *arena,
+                                struct slice *row)
+{
+    uint8_t buffer[TRUNCATION_ROW_BYTES];
+    struct slice versions[] = {covers_deletion(covers, key, buffer), *row};
+    if (versions[0].size == 0 || slice_equal(versions[0], *row)) {
+        return COLUMBA_OK;
+    }
+    if (arena_copy(arena, versions[0], &versions[0]) != 0) {
+        return ERR_NO_MEMORY;
+    }
+    return row_merge(TABLE_WIDE, versions, row->size > 0 ? 2 : 1, arena, row);
+}
+
+/* Two covers that include each other are the same cell, so each counts only itself. */
+enum columba_error covers_reduce(struct arena *arena, struct slice *covers)
+{
+    struct row_reader reader;
+    struct row_writer kept;
+    struct cell cell;
+    const bool is_row = row_reader_init(&reader, *covers);
+    COLUMBA_ASSERT(is_row);
+    uint8_t *buffer = arena_allocate(arena, covers->size);
+    if (buffer == nullptr) {
+        return ERR_NO_MEMORY;
+    }
+    row_writer_init(&kept, buffer, covers->size);
+    while (row_reader_next(&reader, &cell)) {
+        const struct cover cover = cover_of(&cell);
+        if (includers_count(*covers, &cover) == 1) {
+            row_writer_cell(&kept, &cell);
+        }
+    }
+    COLUMBA_ASSERT(!kept.writer.failed);
+    *covers = writer_done(&kept.writer);
+    return COLUMBA_OK;
+}
