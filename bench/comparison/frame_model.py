@@ -1,4 +1,4 @@
-"""The frames that a send takes on a ring of any size. docs/reference/sizing.md explains it."""
+"""The frames that a send takes on a ring of any size. See docs/reference/performance.md."""
 
 MEMBERS = 2
 # An assumption: frames for one peer share a socket write if they arise within this time.

@@ -5,46 +5,19 @@ import re
 import statistics
 from pathlib import Path
 
-from . import operations, report, results, sizing
+from . import operations, report, results, sizing, upkeep_results
 from .command import ROOT, Failure
-from .incidents import INCIDENTS
 from .markdown import figure, table, with_parts
 from .plot import plot
 from .report import Row
 from .results import Turn, by_contender, of_scenario
 
-PAGE = ROOT / "docs/reference/performance.md"
+PAGE = sizing.PAGE
 PICTURE = ROOT / "docs/pictures/comparison.svg"
 SCENARIOS = ("chat", "quota", "rows", "steady", "incidents", "overload", "operations", "cached")
 CONVERSATIONS = 1_000_000
 ROUNDS_MIN = 3
 UNMEASURED = "Not measured with this build."
-
-# A question, its answer, and the figures in that answer.
-SUMMARY = (
-    (
-        "Sends that one node sustains",
-        "{} a second, in the second half of the run",
-        [Row("steady", "", "second_half")],
-    ),
-    (
-        "Extra requests from hedging and speculative reads",
-        "{}% at a light load, and {}% at the maximum of {} requests a second",
-        [
-            Row("incidents", "", "settling", "extra_percent"),
-            Row("incidents", "", "warmup", "extra_percent"),
-            Row("incidents", "", "warmup"),
-        ],
-    ),
-    (
-        "Largest store measured",
-        "{} GB on one node, with {} million messages",
-        [
-            Row("steady", "", "finished", "stored_bytes", 1e9),
-            Row("steady", "", "sustained", "ops", 1e6),
-        ],
-    ),
-)
 
 
 def processor(turn: Turn) -> str:
@@ -92,30 +65,20 @@ def summary(turns: list[Turn]) -> str:
     )
 
 
-def alone(turns: list[Turn]) -> str:
-    """What only Columba was measured for."""
-    lines = [
-        [f"Slowest incident for {whom}", slowest_incident(field, turns)]
-        for whom, field in (("requests", "p99_us"), ("delivery", "delivered_p99_us"))
-    ]
-    for question, answer, rows in SUMMARY:
-        found = [report.values(row, turns) for row in rows]
-        medians = [figure(statistics.median(each)) if each else "–" for each in found]
-        lines.append([question, answer.format(*medians) if any(found) else UNMEASURED])
-    return table(["Measure", "Result"], lines)
-
-
-def slowest_incident(field: str, turns: list[Turn]) -> str:
-    medians = {
-        incident.title: statistics.median(found)
-        for incident in INCIDENTS
-        if (found := report.values(Row("incidents", "", incident.name, field, 1000), turns))
-    }
-    if not medians:
-        return UNMEASURED
-    title = max(medians, key=medians.__getitem__)
-    calm = f", against {figure(medians['None'])} ms without one" if "None" in medians else ""
-    return f"{title}: a p99 of {figure(medians[title])} ms{calm}"
+def retries(turns: list[Turn]) -> str:
+    """Empty without the scenario `incidents`."""
+    rows = (
+        Row("incidents", "", "settling", "extra_percent"),
+        Row("incidents", "", "warmup", "extra_percent"),
+        Row("incidents", "", "warmup"),
+    )
+    found = [report.values(row, turns) for row in rows]
+    light, full, rate = (figure(statistics.median(each)) if each else "–" for each in found)
+    sentence = (
+        f"Hedging and speculative reads add {light}% to the requests at a light load, "
+        f"and {full}% at the maximum of {rate} requests a second."
+    )
+    return sentence if any(found) else ""
 
 
 def method(turns: list[Turn]) -> str:
@@ -123,18 +86,19 @@ def method(turns: list[Turn]) -> str:
 
 
 def pages(turns: list[Turn]) -> dict[Path, str]:
-    texts = {sizing.PAGE: sizing.page_for(turns)}
+    texts: dict[Path, str] = {}
     parts = {
         "summary": summary(turns),
-        "alone": alone(turns),
         "chat": report.figures(report.CHAT, turns, brief=True),
         "quota": report.figures(report.QUOTA, turns, brief=True),
         "rows": report.figures(report.ROWS, turns, brief=True),
         "overload": report.figures(report.OVERLOAD, turns, brief=True),
         "steady": report.figures(report.STEADY, turns, brief=True),
         "incidents": report.incidents(turns),
+        "retries": retries(turns),
         "operations": operations.report(turns),
         "method": method(turns),
+        **sizing.parts_for(turns, upkeep_results.load(upkeep_results.PUBLISHED)),
     }
     if chat := of_scenario(turns, "chat"):
         texts[PICTURE] = plot(chat)

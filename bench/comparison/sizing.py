@@ -1,4 +1,4 @@
-"""The model of cluster-scripts/sizing. docs/reference/sizing.md explains it."""
+"""The model of cluster-scripts/sizing. docs/reference/performance.md explains it."""
 
 import math
 import statistics
@@ -11,7 +11,7 @@ from .markdown import duration, figure, metric, table, with_parts
 from .results import Turn, by_contender, of_scenario
 from .upkeep_results import Result
 
-PAGE = ROOT / "docs/reference/sizing.md"
+PAGE = ROOT / "docs/reference/performance.md"
 CPU_USE = 0.5
 DISK_USE = 0.5
 # With I/O threads, the core's thread does at most half of the work. At CPU_USE, four cores never
@@ -238,12 +238,13 @@ def large_plan(costs: Costs, upkeep: list[Result]) -> str:
     )
 
 
-def page_for(turns: list[Turn], upkeep: list[Result] | None = None) -> str:
-    if upkeep is None:
-        upkeep = upkeep_results.load(upkeep_results.PUBLISHED)
-    parts = {
+def parts_for(turns: list[Turn], upkeep: list[Result]) -> dict[str, str]:
+    return {
         "example": estimate(Demand(100e6, retention_days=180), costs_of(turns), upkeep),
         "plan": large_plan(costs_of(turns), upkeep),
         "upkeep": upkeep_results.summary(upkeep),
     }
-    return with_parts(PAGE, parts)
+
+
+def page_for(turns: list[Turn], upkeep: list[Result]) -> str:
+    return with_parts(PAGE, parts_for(turns, upkeep))

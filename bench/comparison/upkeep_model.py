@@ -1,4 +1,4 @@
-"""The time that upkeep takes on a node of any size. docs/reference/sizing.md explains it."""
+"""The time that upkeep takes on a node of any size. See docs/reference/performance.md."""
 
 import math
 from typing import NamedTuple
