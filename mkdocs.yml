@@ -52,6 +52,7 @@ nav:
           - reference/glossary.md
       - C library:
           - reference/library/README.md
+          - reference/library/app.md
           - reference/library/*.md
           - MLS library: reference/library/mls/
   - Operations:
@@ -68,7 +69,6 @@ nav:
       - how-to/go-public.md
       - Reference:
           - reference/performance.md
-          - reference/sizing.md
           - reference/configuration.md
           - reference/http.md
           - reference/outbound-http.md

@@ -183,7 +183,7 @@ struct columba_row_range;
 /* Removes the rows of a range, as columba_row_delete does without columns: all that were
  * acknowledged before. What is put meanwhile may stay. Of the range its table, partition and
  * bounds; NULL for both bounds are all rows of the partition.
- * Not all at once: after an error some may be gone, and the call may be repeated. */
+ * Usually all at once (docs/reference/limits.md). After an error the call may be repeated. */
 COLUMBA_API struct columba_future *columba_row_delete_range(struct columba_client *client,
                                                             const struct columba_row_range *range,
                                                             const struct columba_call *call);

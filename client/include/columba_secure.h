@@ -109,8 +109,8 @@ COLUMBA_API void columba_secure_close(struct columba_secure *secure);
  *              keep the first, as a store does
  *   EDITED     the new text, with edit_number
  *   REACTION   no text; in `reactions` that of `by`, or nothing if it was taken back
- *   DELETED    is_encrypted: a device that the sender has now has signed that
- *   HIDDEN     is_encrypted: a device that the user has now has signed that. Without, forget no
+ *   DELETED    is_encrypted: a device that the sender had then has signed that
+ *   HIDDEN     is_encrypted: a device that the user had then has signed that. Without, forget no
  *              encrypted message
  *
  * The nodes cannot read who may change what, so this device judges: an edit or a deletion is the

@@ -263,7 +263,7 @@ class Rows(Connection):
     @operation
     async def delete_rows(self, table: str, partition: Data, *, start: Data | None = None,
                           end: Data | None = None) -> None:
-        """delete_row for each row from `start` to before `end`, but not all at once."""
+        """delete_row for each row from `start` to before `end`, in one write."""
         await self._request(lib.columba_row_delete_range, c_range(table, partition, start, end))
 
     @operation
