@@ -238,8 +238,12 @@ static enum columba_error cells_merge(uint8_t table, const struct slice *version
         return error;
     }
     COLUMBA_ASSERT(!row.writer.failed);
-    *out_row = writer_done(&row.writer);
-    return table == TABLE_COVER ? covers_reduce(arena, out_row) : COLUMBA_OK;
+    struct slice merged = writer_done(&row.writer);
+    error = table == TABLE_COVER ? covers_reduce(arena, &merged) : COLUMBA_OK;
+    if (error == COLUMBA_OK) {
+        *out_row = merged;
+    }
+    return error;
 }
 
 static bool all_alike(const struct slice *versions, size_t count)

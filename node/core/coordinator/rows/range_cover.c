@@ -149,8 +149,8 @@ static void page_request(struct core *core, struct op *op, uint32_t rows)
     range->status = (struct message_status){.error = ERR_OVERLOADED};
     parts_begin(&range->parts, page_judged);
     struct op *part = part_begin(core, op, &range->parts, 0, sizeof(struct part));
+    core->counters.overloaded += part == nullptr;
     if (part != nullptr) {
-        part->reserve = op->reserve;
         read_rows_start(core, part, &partition, query,
                         level_for_reading(core, op, &range->partition), page_received);
     }

@@ -115,7 +115,9 @@ void manners_check(uint16_t node, const struct effect *send)
     if (message->type == MESSAGE_READ) {
         const uint32_t hint = message->read.table <= TABLE_MEMBER ? READ_CACHED_BY_COORDINATOR : 0;
         const uint32_t no_wait = (message->read.flags & READ_FOLD) != 0 ? READ_NO_WAIT : 0;
-        assert_in_range(message->read.flags & ~(hint | no_wait), 0,
+        const uint32_t scans =
+            message->read.table == TABLE_WIDE ? READ_SCANS_ROWS | READ_AT_ONE : 0;
+        assert_in_range(message->read.flags & ~(hint | no_wait | scans), 0,
                         2 * READ_FROM_ALL - 1); /* a peer knows no others */
         assert_in_order(message->read.keys, (message->read.flags & READ_BACKWARDS) != 0);
     } else if (message->type == MESSAGE_FANOUT) {

@@ -289,7 +289,7 @@ static void requests_leave_no_memory_behind(void **state)
 {
     (void)state;
     world_begin();
-    for (unsigned i = 0; i < WATCH_LOAD_AFTER_READS; i++) { /* that load has an operation, once */
+    for (unsigned i = 0; i < WATCH_LOAD_AFTER_MISSES; i++) { /* that load has an operation, once */
         done(N1, putting(0, 4 * KIB));
     }
     stage_wait(world.stage, SECOND);
@@ -442,6 +442,9 @@ static void one_batch_takes_so_many_hints_and_the_next_as_many(void **state)
     const unsigned count = HINTS_BATCH_MAX_BYTES / WIDE_VALUE_MAX_BYTES;
     struct message put = putting(0, WIDE_VALUE_MAX_BYTES);
     world_begin();
+    for (uint16_t node = N1; node <= N3; node++) {
+        stage_core(world.stage, node)->row_watch.is_complete = true; /* so one round takes all */
+    }
     stage_node_dies(world.stage, N3);
     for (unsigned i = 0; i < count; i++) {
         put.wide_write.partition = id_of_name(ID_WIDE, text_kept("%u", i));

@@ -585,9 +585,19 @@ static void assert_keys(struct message_wide_read read, const char *keys)
     }
 }
 
-static void a_range_is_cleared(void)
+static void covers_forbid(void)
+{
+    for (uint16_t node = N1; node <= N3; node++) {
+        core_format_set(stage_core(world.stage, node), COVERS_SINCE - 1);
+    }
+}
+
+static void range_clear(bool has_covers)
 {
     world_begin();
+    if (!has_covers) {
+        covers_forbid();
+    }
     for (char key[] = "a"; key[0] <= 'f'; key[0]++) {
         done(N1, putting(key));
     }
@@ -598,9 +608,12 @@ static void a_range_is_cleared(void)
     done(N1, putting("c"));
     world.page_rows = 3;
     const struct message_wide_page *page = &told_despite_trouble(N1, clear)->wide_page;
-    assert_text(page->next, "d");
-    clear.wide_clear.from = page->next;
-    assert_false(told(N1, clear)->wide_page.more);
+    assert_int_equal(page->more, !has_covers);
+    if (page->more) {
+        assert_text(page->next, "d");
+        clear.wide_clear.from = page->next;
+        assert_false(told(N1, clear)->wide_page.more);
+    }
     world.page_rows = 0;
     assert_keys((struct message_wide_read){.backwards = true}, "fca");
     assert_keys((struct message_wide_read){.from = TEXT("d"), .to = TEXT("g"), .limit = 1}, "f");
@@ -611,10 +624,21 @@ static void a_range_is_cleared(void)
         "");
 }
 
+static void a_range_is_cleared(void)
+{
+    range_clear(false);
+}
+
+static void a_range_is_covered(void)
+{
+    range_clear(true);
+}
+
 static void a_clearing_spares_what_is_outside_its_range_or_later_whatever_goes_wrong(void **state)
 {
     (void)state;
     trouble_sweep(a_range_is_cleared);
+    trouble_sweep(a_range_is_covered);
 }
 
 static void what_is_no_change_in_the_register_of_a_row_holds_up_none(void **state)
@@ -715,6 +739,7 @@ static void a_column_that_is_over_by_a_clock_that_was_heard_is_neither_cleared_n
         REQUEST(WIDE_CHANGE, .wide_change = {lock(), filler(1), columns_of(&lease, 1),
                                              .presence = WIDE_IS_ABSENT});
     world_begin();
+    covers_forbid();
     done(N1, take);
     world.clock = hlc_of_unix_ms(stage_unix_ms(world.stage) + SECOND / 2);
     counts_reset();

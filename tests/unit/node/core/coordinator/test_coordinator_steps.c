@@ -332,7 +332,7 @@ static struct way of_devices_and_rows(unsigned number)
         {REQUEST(WIDE_READ, .wide_read.partition = CLUB), "wide/a"},
         {REQUEST(WIDE_CLEAR,
                  .wide_clear = {CLUB, .stamp = hlc_of_unix_ms(stage_unix_ms(world.stage))}),
-         "wide/a WIDE/a"},
+         "wide/a COVER/a"},
         {REQUEST(WIDE_CHANGE, .wide_change = {CLUB, TEXT("a"), .removal = WIDE_REMOVES_ROW}),
          "wide/q WIDE/q?"},
         {.steps = NULL}};

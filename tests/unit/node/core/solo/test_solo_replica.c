@@ -216,10 +216,10 @@ static void rows_of_an_application_wait_for_nobody_but_themselves(void **state)
     solo_post(PEER, city_put("home", 1));
     solo_post(PEER, city_put("hall", 1));
     solo_play();
-    assert_int_equal(solo.reads, reads + 2);
+    assert_int_equal(solo.reads, reads + 4); /* the covers and the row, for each */
     solo_post(PEER, city_put("home", 2));
     solo_play();
-    assert_int_equal(solo.reads, reads + 2);
+    assert_int_equal(solo.reads, reads + 4);
 }
 
 static void who_is_one_too_many_to_wait_for_a_row_is_refused_and_leaves_nothing(void **state)

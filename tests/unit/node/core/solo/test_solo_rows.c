@@ -112,19 +112,22 @@ static void a_page_goes_on_behind_rows_that_were_removed(void **state)
 static void a_page_of_nothing_but_removed_rows_says_where_to_go_on(void **state)
 {
     (void)state;
-    for (unsigned i = 1; i <= LOOKS + 2; i++) {
-        removal_put((const char *)letters(i).data);
+    char key[16];
+    for (unsigned i = 0; i < LOOKS * PAGE_MAX_ROWS + 2; i++) {
+        snprintf(key, sizeof key, "k%04u", i);
+        removal_put(key);
     }
-    const struct message_wide_page *page = page_of(READ(.limit = 1));
+    const struct message_wide_page *page = page_of(READ(.limit = PAGE_MAX_ROWS));
     assert_int_equal(page->row_count, 0);
     assert_true(page->more);
-    assert_bytes_equal(page->next, letters(LOOKS));
+    assert_text(page->next, "k7999");
 }
 
-static void a_range_is_cleared_page_by_page(void **state)
+static void a_range_without_a_cover_is_cleared_page_by_page(void **state)
 {
     (void)state;
     char key[16];
+    core_format_set(solo.core, COVERS_SINCE - 1);
     for (unsigned i = 0; i <= WRITE_MAX_ROWS; i++) {
         snprintf(key, sizeof key, "k%04u", i);
         put(key);
@@ -412,7 +415,7 @@ int test_solo_rows(void)
         TEST(a_user_reads_what_is_shared_but_not_at_serial),
         TEST(a_page_goes_on_behind_rows_that_were_removed),
         TEST(a_page_of_nothing_but_removed_rows_says_where_to_go_on),
-        TEST(a_range_is_cleared_page_by_page),
+        TEST(a_range_without_a_cover_is_cleared_page_by_page),
         TEST(a_row_that_is_full_says_so),
         TEST(a_row_whose_time_is_over_is_absent),
         TEST(a_row_that_was_removed_for_good_is_given_to_nobody),

@@ -265,6 +265,13 @@ static void examples_check(uint64_t stamp, uint64_t written)
         {TABLE_REGISTER, NEVER, garden, none, ROW(text(COLUMN_REGISTER_STATE, "value")), {0}},
         {TABLE_WIDE, NEVER, mallory, none, ROW(text(COLUMN_WIDE_DELETED, "")), {0}},
         {TABLE_PARTITION, NEVER, mallory, none, ROW(text(COLUMN_PARTITION_NAME, "name")), {0}},
+        {TABLE_COVER,
+         NEVER,
+         mallory,
+         none,
+         ROW(((struct cell){
+             .column = COLUMN_COVER_ALL, .subkey = slice_of("\1ab", 3), .timestamp = 1})),
+         {0}},
         {TABLE_USER, BY_USER, mallory, none, ROW(text(COLUMN_USER_NAME, "name")), gone},
         {TABLE_USER, NEVER, ann, none, ROW(text(COLUMN_USER_NAME, "name")), {0}},
         {TABLE_POSITION, NEVER, mallory, none, ROW(text(COLUMN_POSITION_SUSPENDED, "\1")), {0}},

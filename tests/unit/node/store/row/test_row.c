@@ -85,7 +85,8 @@ static void tables_have_these_columns(void **state)
         "26/0:" INBOX_COLUMNS "27/0: 1M8-8 2L1-395264\n"
         "28/200: 1L0-0 2D0-0 3L1-65537n 4F0-65536n 5M0-65536n 6L1-1e 7M8-8 8L0-0 9L0-0\n"
         "29/16: 1F0-512 2L1-1\n"
-        "30/0: 1L3-4609 2F0-0 3L1-1\n";
+        "30/0: 1L3-4609 2F0-0 3L1-1\n"
+        "31/0: 1L0-0r 2L0-0r\n";
     char text[2 * sizeof golden], *at = text;
     for (uint8_t table = 0; table < UINT8_MAX; table++) {
         const bool is_known = schema_table_is_known(table);
@@ -96,7 +97,7 @@ static void tables_have_these_columns(void **state)
             if (spec != NULL) {
                 at += sprintf(at, " %u%c%u-%u%.*s", column, " LFMSDH"[spec->rule],
                               spec -> value_min_bytes, spec -> value_max_bytes, spec -> subkey != 0,
-                              &" inbe"[spec->subkey]);
+                              &" inber"[spec->subkey]);
             }
         }
         at += is_known ? sprintf(at, "\n") : 0;

@@ -7,6 +7,7 @@
 #include "base/memory.h"
 #include "node/store/row/newest.h"
 #include "node/store/row/cell.h"
+#include "node/store/row/cover.h"
 #include "node/store/row/erased.h"
 
 #define ROUNDS ROUNDS_OF(3000u)
@@ -227,6 +228,9 @@ static struct slice random_row(struct random *random, uint8_t table)
     struct slice row = is_inbox                ? random_inbox_row(random)
                        : table == TABLE_NEWEST ? random_newest_row(random)
                                                : random_plain_row(random, table);
+    if (table == TABLE_COVER) {
+        assert_int_equal(covers_reduce(&arena, &row), COLUMBA_OK);
+    }
     assert_int_equal(row_check_limited(table, row, &low_limits), COLUMBA_OK);
     return row;
 }

@@ -23,6 +23,7 @@ static const struct omission {
     {TABLE_THREAD, WHOLE_TABLE, "an index, which replicas make from the imported messages"},
     {TABLE_NEWEST, WHOLE_TABLE, "an index, which replicas make from the imported inboxes"},
     {TABLE_PARTITION, WHOLE_TABLE, "the name travels with each row's record"},
+    {TABLE_COVER, WHOLE_TABLE, "each covered row's record has the deletion"},
     {TABLE_HANDSHAKE, WHOLE_TABLE, "end-to-end encryption state, which belongs to devices"},
     {TABLE_KEY_PACKAGE, WHOLE_TABLE, "end-to-end encryption state, which belongs to devices"},
     {TABLE_REGISTER, WHOLE_TABLE, "ballots hold only among the replicas that promised them"},
