@@ -42,7 +42,8 @@
 #define LITERAL_NAMES_SINCE 24u
 /* No release that stores rows without noting them (machine/rows/row_watch.h) can open the store. */
 #define ROW_WATCH_SINCE 24u
-/* A range deletion is a COVER row, and replicas remember runs of dead rows. */
+/* A range deletion is a COVER row, GREATEST cells have timestamps, and replicas remember runs of
+ * dead rows. */
 #define COVERS_SINCE 24u
 
 #endif

@@ -137,23 +137,25 @@ static bool size_note(struct core *core, const struct growth *growth, struct sli
     return row_watch_note_size(core, key_slice(&bytes), stored.size + growth->row.row.size);
 }
 
-/* The deletion is stored too, without waiting for a sweep. So the row has the room that it is
- * judged to have, and a late put leaves nothing on the disk. */
+/* The row is swept now, so that it has the room and the generation that it is judged to have, and a
+ * late put leaves nothing on the disk. */
 static enum columba_error row_cover(struct core *core, const struct growth *growth,
                                     struct slice *stored)
 {
+    if (growth->covers.size == 0) {
+        return COLUMBA_OK;
+    }
     const struct row_key key = key_of(growth);
     const struct key_bytes bytes = row_key_encode(&key);
-    struct slice covered = *stored;
+    struct slice left = growth->row.row;
     const enum columba_error error =
-        covers_apply(growth->covers, growth->row.clustering, &core->effects.arena, &covered);
-    if (error != COLUMBA_OK || slice_equal(covered, *stored)) {
-        return error;
-    }
-    *stored = covered;
-    return core->mode != NODE_SERVING                                 ? ERR_SHUTTING_DOWN
-           : cover_sweep_row(core, growth->covers, key_slice(&bytes)) ? COLUMBA_OK
-                                                                      : ERR_NO_MEMORY;
+        core->mode != NODE_SERVING
+            ? ERR_SHUTTING_DOWN
+            : covers_apply(growth->covers, growth->row.clustering, &core->effects.arena, &left);
+    const bool is_late = row_growth_bytes(left) < row_growth_bytes(growth->row.row);
+    return error != COLUMBA_OK
+               ? error
+               : cover_sweep_row(core, growth->covers, key_slice(&bytes), is_late, stored);
 }
 
 static enum columba_error row_judge(struct core *core, struct growth *growth, struct slice packed)

@@ -274,7 +274,7 @@ static void other_finish(struct core *core, struct op *op, struct slice fragment
 {
     const bool is_fragment = row_check(TABLE_WIDE, fragment) == COLUMBA_OK;
     const uint64_t stamp = is_fragment ? wide_row_newest(fragment) : 0;
-    /* Columns by GREATEST have no stamp, so their age is unknown. */
+    /* Columns by GREATEST may have no stamp, so their age is unknown. */
     const bool is_outlived = stamp != 0 && wide_stamp_is_outlived(core, stamp);
     if (is_outlived && !clock_has_settled(core)) {
         change_refuse(core, op, ERR_UNAVAILABLE,
@@ -332,8 +332,8 @@ static enum columba_error fragment_make(struct core *core, struct op *op, uint64
     const struct partition partition =
         partition_of(&core->cluster, PARTITION_WIDE, &change->asked.partition);
     change->stamp = stamp;
-    change->fragment =
-        truncation_rebase(change->row, wide_row_make(&write, stamp, &op->arena), stamp, &op->arena);
+    change->fragment = truncation_rebase(
+        change->row, wide_row_make(&write, stamp, core->format, &op->arena), stamp, &op->arena);
     if (change->fragment.size == 0) {
         return ERR_NO_MEMORY;
     }

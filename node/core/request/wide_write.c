@@ -28,9 +28,9 @@ static bool fragment_make(struct core *core, struct op *op,
     struct slice *packed = &writing->write.packed;
     uint64_t stamp = request->stamp != 0 ? request->stamp : hlc_next(&core->hlc, core->unix_ms);
     if (request->rows.size > 0) {
-        *packed = row_batch_pack(request->rows, stamp, &op->arena);
+        *packed = row_batch_pack(request->rows, stamp, core->format, &op->arena);
     } else if (!request->only_names) {
-        struct slice row = wide_row_make(request, stamp, &op->arena);
+        struct slice row = wide_row_make(request, stamp, core->format, &op->arena);
         *packed = row.size == 0 ? row : wide_row_pack(request->key, row, &op->arena);
     }
     const struct partition_naming naming = {.partition = request->partition,

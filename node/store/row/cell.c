@@ -42,7 +42,8 @@ bool cell_wins(enum merge_rule rule, const struct cell *a, const struct cell *b)
     case RULE_FIRST:
         return first_wins(a, b);
     case RULE_MAX:
-        return slice_compare(a->value, b->value) > 0;
+        return slice_equal(a->value, b->value) ? a->timestamp > b->timestamp
+                                               : slice_compare(a->value, b->value) > 0;
     case RULE_DEAD:
         return a->timestamp != b->timestamp ? a->timestamp < b->timestamp
                                             : slice_compare(a->value, b->value) < 0;

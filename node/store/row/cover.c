@@ -79,9 +79,43 @@ struct cover covers_span(struct slice covers)
     return span;
 }
 
-struct slice covers_deletion(struct slice covers, struct slice key,
-                             uint8_t buffer[TRUNCATION_ROW_BYTES])
+/* Adds the row's cells that were put after the deletion, but before anyone had heard of it. */
+static void later_cells_add(struct row_writer *out, struct slice row, uint64_t generation)
 {
+    struct row_reader reader;
+    struct cell cell;
+    const bool is_outdated =
+        truncation_generation(row) < generation && row_reader_init(&reader, row);
+    while (is_outdated && row_reader_next(&reader, &cell)) {
+        if (cell_needs_generation(&cell) && cell.timestamp > generation) {
+            row_writer_cell(out, &cell);
+        }
+    }
+}
+
+static struct slice deletion_make(struct slice row, uint64_t stamp, uint64_t generation,
+                                  struct arena *arena)
+{
+    const size_t size = TRUNCATION_ROW_BYTES + (truncation_needs_generation(row) ? row.size : 0);
+    uint8_t *buffer = arena_allocate(arena, size);
+    if (buffer == nullptr) {
+        return slice_of(nullptr, 0);
+    }
+    struct row_writer out;
+    row_writer_init(&out, buffer, size);
+    row_writer_cell(&out, &(struct cell){.column = COLUMN_WIDE_DELETED, .timestamp = stamp});
+    if (generation != 0) {
+        later_cells_add(&out, row, generation);
+        truncation_generation_write(&out, generation);
+    }
+    COLUMBA_ASSERT(!out.writer.failed);
+    return row_writer_done(&out);
+}
+
+enum columba_error covers_deletion(struct slice covers, const struct packed_row *row,
+                                   struct arena *arena, struct slice *out_deletion)
+{
+    const struct slice key = row->clustering;
     struct row_reader reader;
     struct cell cell;
     uint64_t stamp = 0;
@@ -95,19 +129,19 @@ struct slice covers_deletion(struct slice covers, struct slice key,
             generation = cover.begins_generation ? MAX(generation, cover.stamp) : generation;
         }
     }
-    return stamp == 0 ? slice_of(nullptr, 0) : truncation_deletion(stamp, generation, buffer);
+    *out_deletion =
+        stamp == 0 ? slice_of(nullptr, 0) : deletion_make(row->row, stamp, generation, arena);
+    return stamp != 0 && out_deletion->size == 0 ? ERR_NO_MEMORY : COLUMBA_OK;
 }
 
 enum columba_error covers_apply(struct slice covers, struct slice key, struct arena *arena,
                                 struct slice *row)
 {
-    uint8_t buffer[TRUNCATION_ROW_BYTES];
-    struct slice versions[] = {covers_deletion(covers, key, buffer), *row};
-    if (versions[0].size == 0 || slice_equal(versions[0], *row)) {
-        return COLUMBA_OK;
-    }
-    if (arena_copy(arena, versions[0], &versions[0]) != 0) {
-        return ERR_NO_MEMORY;
+    struct slice versions[] = {{}, *row};
+    const enum columba_error error = covers_deletion(
+        covers, &(struct packed_row){.clustering = key, .row = *row}, arena, &versions[0]);
+    if (error != COLUMBA_OK || versions[0].size == 0) {
+        return error;
     }
     return row_merge(TABLE_WIDE, versions, row->size > 0 ? 2 : 1, arena, row);
 }

@@ -9,6 +9,10 @@
  *   ALL      the deletion begins a generation (truncation.h)
  *   STAMPED  it does not, and so leaves FIRST and GREATEST cells
  *
+ * A put that has not heard of a cover lacks its generation, and the range is too wide to lose all
+ * such puts. So the deletion carries the row's FIRST and GREATEST cells with later timestamps over
+ * into its generation.
+ *
  * A merge drops each cover that another one includes. A queue that is trimmed from its start
  * therefore keeps a single one.
  */
@@ -37,9 +41,9 @@ struct slice cover_encode(const struct cover *cover, uint8_t buffer[COVER_ROW_BY
 struct cover covers_span(struct slice covers);
 /* Whether one of them deletes all that this one does. */
 bool covers_include(struct slice covers, const struct cover *cover);
-/* The deletion that they stand for in the row with this key. Empty: there is none. */
-struct slice covers_deletion(struct slice covers, struct slice key,
-                             uint8_t buffer[TRUNCATION_ROW_BYTES]);
+/* The mutation that they stand for in this row, in the arena. Empty: none covers its key. */
+[[nodiscard]] enum columba_error covers_deletion(struct slice covers, const struct packed_row *row,
+                                                 struct arena *arena, struct slice *out_deletion);
 /* Merges that deletion into the row, which is empty if it is not stored. The result lies in the
  * arena, or is the row itself. Errors are those of row_merge. */
 [[nodiscard]] enum columba_error covers_apply(struct slice covers, struct slice key,

@@ -148,7 +148,9 @@ static bool cell_is_valid(uint8_t table, const struct cell *cell)
         return cell->expires_at_ms == 0;
     case RULE_MAX:
     case RULE_HIGHEST:
-        return cell->expires_at_ms == 0 && cell->timestamp == 0;
+        return cell->expires_at_ms == 0 &&
+               (cell->timestamp == 0 ||
+                (table == TABLE_WIDE && cell->column == COLUMN_WIDE_GREATEST));
     case RULE_SET:
         return cell->expires_at_ms == 0 && cell->timestamp == 0 && set_is_ascending(cell->value);
     case RULE_NONE:

@@ -8,7 +8,7 @@
  * "sized" is a varint length and that many bytes; integers are big-endian; the form is canonical:
  * equal rows are equal bytes. An encoded row is at most ROW_MAX_BYTES (INBOX_ROW_MAX_BYTES in the
  * inbox). Timestamps are hybrid times (base/hlc.h); cells of MAX and SET
- * columns carry timestamp 0.
+ * columns carry timestamp 0, except as schema.h says.
  */
 #ifndef COLUMBA_NODE_STORE_ROW_H
 #define COLUMBA_NODE_STORE_ROW_H

@@ -15,7 +15,8 @@
  *          there was or comes; the lower timestamp wins, ties by the lesser value
  *
  * MAX, SET and HIGHEST cells always carry timestamp 0, and only LWW and FIRST cells may expire: a
- * stamp that no rule asks would make replicas differ that hold the same.
+ * stamp that no rule asks would make replicas differ that hold the same. Only WIDE.GREATEST may
+ * have one, which covers ask for (cover.h). Of equal values the later one wins.
  *
  * The inbox has one rule across columns: unread and deleted ids at or below the greater of `marker`
  * and `floor` are dropped; more than UNREAD_IDS_MAX ids of either set drop its lowest, and `floor`

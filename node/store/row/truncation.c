@@ -4,7 +4,7 @@
 #include "base/bytes.h"
 #include "node/store/row/cell.h"
 
-static bool cell_needs_generation(const struct cell *cell)
+bool cell_needs_generation(const struct cell *cell)
 {
     return cell->column == COLUMN_WIDE_FIRST || cell->column == COLUMN_WIDE_GREATEST;
 }
@@ -60,7 +60,7 @@ uint64_t truncation_overreach(struct slice stored, struct slice mutation)
     return latest > generation ? latest : 0;
 }
 
-static void generation_write(struct row_writer *row, uint64_t generation)
+void truncation_generation_write(struct row_writer *row, uint64_t generation)
 {
     uint8_t value[sizeof(generation)];
     bytes_put_u64_be(value, generation);
@@ -68,14 +68,14 @@ static void generation_write(struct row_writer *row, uint64_t generation)
                                         .value = slice_of(value, sizeof(value))});
 }
 
-struct slice truncation_deletion(uint64_t stamp, uint64_t generation,
-                                 uint8_t buffer[TRUNCATION_ROW_BYTES])
+static struct slice deletion_make(uint64_t stamp, uint64_t generation,
+                                  uint8_t buffer[TRUNCATION_ROW_BYTES])
 {
     struct row_writer row;
     row_writer_init(&row, buffer, TRUNCATION_ROW_BYTES);
     row_writer_cell(&row, &(struct cell){.column = COLUMN_WIDE_DELETED, .timestamp = stamp});
     if (generation != 0) {
-        generation_write(&row, generation);
+        truncation_generation_write(&row, generation);
     }
     COLUMBA_ASSERT(!row.writer.failed);
     return row_writer_done(&row);
@@ -84,7 +84,7 @@ struct slice truncation_deletion(uint64_t stamp, uint64_t generation,
 struct slice truncation_mutation(uint64_t stamp, bool begins_generation,
                                  uint8_t buffer[TRUNCATION_ROW_BYTES])
 {
-    return truncation_deletion(stamp, begins_generation ? stamp : 0, buffer);
+    return deletion_make(stamp, begins_generation ? stamp : 0, buffer);
 }
 
 struct slice truncation_renewal(struct slice stored, uint64_t stamp,
@@ -93,7 +93,7 @@ struct slice truncation_renewal(struct slice stored, uint64_t stamp,
     COLUMBA_ASSERT(truncation_generation(stored) < stamp);
     struct cell deleted;
     const bool has_tombstone = row_find(stored, COLUMN_WIDE_DELETED, &deleted);
-    return truncation_deletion(has_tombstone ? deleted.timestamp : stamp, stamp, buffer);
+    return deletion_make(has_tombstone ? deleted.timestamp : stamp, stamp, buffer);
 }
 
 struct slice truncation_rebase(struct slice stored, struct slice mutation, uint64_t stamp,
@@ -120,7 +120,7 @@ struct slice truncation_rebase(struct slice stored, struct slice mutation, uint6
     while (row_reader_next(&reader, &cell)) {
         row_writer_cell(&row, &cell);
     }
-    generation_write(&row, generation);
+    truncation_generation_write(&row, generation);
     COLUMBA_ASSERT(!row.writer.failed);
     return row_writer_done(&row);
 }

@@ -15,6 +15,8 @@
 /* Of a row with a deletion and a generation. */
 #define TRUNCATION_ROW_BYTES 32U
 
+/* Whether it is a FIRST or GREATEST cell of a WIDE row. */
+bool cell_needs_generation(const struct cell *cell);
 uint64_t truncation_generation(struct slice row);
 /* Whether the row has a FIRST or GREATEST cell. */
 bool truncation_needs_generation(struct slice row);
@@ -26,9 +28,8 @@ uint64_t truncation_latest(struct slice row);
  * row's latest timestamp. Otherwise 0. */
 uint64_t truncation_overreach(struct slice stored, struct slice mutation);
 
-/* The mutation that deletes a row at `stamp`, in this generation. 0: it names none. */
-struct slice truncation_deletion(uint64_t stamp, uint64_t generation,
-                                 uint8_t buffer[TRUNCATION_ROW_BYTES]);
+/* After the cells of a row's columns. */
+void truncation_generation_write(struct row_writer *row, uint64_t generation);
 /* The mutation that deletes a row at `stamp`, and may begin the generation `stamp`. */
 struct slice truncation_mutation(uint64_t stamp, bool begins_generation,
                                  uint8_t buffer[TRUNCATION_ROW_BYTES]);

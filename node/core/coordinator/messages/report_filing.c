@@ -101,7 +101,7 @@ static struct slice removals_pack(struct core *core, struct op *op)
     const struct message_wide_write removal = {.key = slice_of_text("any"),
                                                .removal = WIDE_REMOVES_FOR_GOOD};
     const uint64_t stamp = hlc_next(&core->hlc, core->unix_ms);
-    const struct slice row = wide_row_make(&removal, stamp, &op->arena);
+    const struct slice row = wide_row_make(&removal, stamp, CLUSTER_FORMAT_MIN, &op->arena);
     const size_t size = (size_t)filing->entry_count * REPORT_CHUNKS_MAX * ROW_ENVELOPE_BYTES;
     uint8_t *bytes = op_allocate(op, size);
     if (bytes == NULL || row.size == 0) {

@@ -130,6 +130,9 @@ static void fields_write(struct writer *writer, uint8_t type, struct slice row, 
         struct record_field field = {cell.column, cell.timestamp, cell.expires_at_ms, cell.subkey,
                                      cell.value};
         struct field_buffers buffers;
+        if (type == RECORD_WIDE && cell.column == COLUMN_WIDE_GREATEST) {
+            field.stamp = 0; /* only covers ask for it, and they are no records */
+        }
         if (column != NULL && column->value == FORM_EDIT) {
             field.value = edit_history_decode(field.value).latest;
         }
@@ -309,6 +312,9 @@ static const char *field_append(struct row_writer *row, const struct record *rec
     struct field_buffers buffers;
     if (column == NULL || (field.expires_at_ms != 0 && record->type != TABLE_WIDE)) {
         return "a field is unknown or cannot expire";
+    }
+    if (record->type == TABLE_WIDE && field.column == COLUMN_WIDE_GREATEST && field.stamp != 0) {
+        return "a greatest column cannot have a write timestamp";
     }
     if (hlc_unix_ms(field.stamp) > unix_ms + VERSION_AHEAD_MAX_MS) {
         return "a write timestamp is far in the future";

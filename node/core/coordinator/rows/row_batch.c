@@ -38,7 +38,7 @@ const char *row_batch_problem(const struct message_wide_write *write)
     return reader.failed ? "the batch of rows is malformed" : NULL;
 }
 
-struct slice row_batch_pack(struct slice rows, uint64_t stamp, struct arena *arena)
+struct slice row_batch_pack(struct slice rows, uint64_t stamp, uint32_t format, struct arena *arena)
 {
     struct packed_row packed[WIDE_BATCH_ROWS_MAX];
     struct reader reader = reader_of(rows);
@@ -48,7 +48,8 @@ struct slice row_batch_pack(struct slice rows, uint64_t stamp, struct arena *are
     while (wide_batch_next(&reader, &row)) {
         COLUMBA_ASSERT(count < WIDE_BATCH_ROWS_MAX);
         const struct message_wide_write one = write_of(&row);
-        packed[count] = (struct packed_row){TABLE_WIDE, row.key, wide_row_make(&one, stamp, arena)};
+        packed[count] =
+            (struct packed_row){TABLE_WIDE, row.key, wide_row_make(&one, stamp, format, arena)};
         if (packed[count].row.size == 0) {
             return slice_of(NULL, 0);
         }

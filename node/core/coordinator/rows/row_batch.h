@@ -9,7 +9,8 @@
 /* NULL: it can be stored. */
 const char *row_batch_problem(const struct message_wide_write *write);
 /* The packed rows of a batch that has no problem. Empty: no memory. */
-struct slice row_batch_pack(struct slice rows, uint64_t stamp, struct arena *arena);
+struct slice row_batch_pack(struct slice rows, uint64_t stamp, uint32_t format,
+                            struct arena *arena);
 /* Whether it only deletes. */
 bool row_batch_only_removes(struct slice rows);
 

@@ -97,12 +97,13 @@ static struct slice element_subkey(const struct wide_column *column,
 
 /* False: no memory. */
 static bool column_add(struct row_writer *row, const struct wide_column *column, uint64_t stamp,
-                       struct arena *arena)
+                       uint32_t format, struct arena *arena)
 {
     uint8_t subkey[SUBKEY_ELEMENT_MAX_BYTES];
     struct cell cell = {.column = column_of_kind(column->kind),
                         .subkey = column->name,
-                        .timestamp = column->kind == WIDE_GREATEST ? 0 : stamp,
+                        .timestamp =
+                            column->kind == WIDE_GREATEST && format < COVERS_SINCE ? 0 : stamp,
                         .expires_at_ms = column->expires_ms,
                         .value = column->value};
     if (column->expires_ms != 0) {
@@ -133,7 +134,7 @@ static size_t row_room(struct slice columns)
     return room;
 }
 
-struct slice wide_row_make(const struct message_wide_write *write, uint64_t stamp,
+struct slice wide_row_make(const struct message_wide_write *write, uint64_t stamp, uint32_t format,
                            struct arena *arena)
 {
     COLUMBA_ASSERT(stamp > 1 && wide_write_problem(write) == NULL);
@@ -157,7 +158,7 @@ struct slice wide_row_make(const struct message_wide_write *write, uint64_t stam
         row_writer_cell(&row, &(struct cell){.column = COLUMN_WIDE_DELETED, .timestamp = until});
     }
     while (wide_column_next(&reader, &column)) {
-        if (!column_add(&row, &column, stamp, arena)) {
+        if (!column_add(&row, &column, stamp, format, arena)) {
             return slice_of(NULL, 0);
         }
     }
@@ -176,7 +177,7 @@ struct slice wide_row_of_column(const struct wide_column *column, uint64_t stamp
     wide_column_write(&columns, column);
     const struct message_wide_write write = {.key = slice_of_text("any"),
                                              .columns = writer_done(&columns)};
-    return wide_row_make(&write, stamp, arena);
+    return wide_row_make(&write, stamp, CLUSTER_FORMAT_MIN, arena);
 }
 
 struct slice wide_row_pack(struct slice key, struct slice row, struct arena *arena)
@@ -235,7 +236,8 @@ static bool cell_show(const struct cell *cell, uint64_t unix_ms, struct wide_col
     if (cell->subkey.size == 0 || is_over || (has_mark && cell->value.data[0] != WIDE_IS_SET)) {
         return false;
     }
-    struct wide_column column = {.stamp = cell->timestamp,
+    struct wide_column column = {.stamp =
+                                     cell->column == COLUMN_WIDE_GREATEST ? 0 : cell->timestamp,
                                  .expires_ms = cell->expires_at_ms,
                                  .name = cell->subkey,
                                  .value = cell->value};

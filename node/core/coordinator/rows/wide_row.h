@@ -19,9 +19,9 @@
 
 /* NULL: it can be stored. Else what is wrong with it. */
 const char *wide_write_problem(const struct message_wide_write *write);
-/* The row to be merged, of a write that has no problem; its cells carry the stamp. Empty: no
- * memory. */
-struct slice wide_row_make(const struct message_wide_write *write, uint64_t stamp,
+/* The row to be merged, of a write that has no problem; its cells carry the stamp, as far as
+ * the cluster format allows. Empty: no memory. */
+struct slice wide_row_make(const struct message_wide_write *write, uint64_t stamp, uint32_t format,
                            struct arena *arena);
 
 /* The same for one column. */

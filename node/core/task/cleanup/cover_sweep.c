@@ -48,18 +48,27 @@ bool cover_sweep_add(struct core *core, const struct id *partition, struct slice
     return batch_write(core, EFFECT_PUT, key_slice(&key), writer_done(&entry));
 }
 
-bool cover_sweep_row(struct core *core, struct slice covers, struct slice key)
+enum columba_error cover_sweep_row(struct core *core, struct slice covers, struct slice key,
+                                   bool is_forced, struct slice *row)
 {
-    struct slice clustering;
-    const bool is_key = row_key_clustering(key, &clustering);
+    struct arena *arena = &core->effects.arena;
+    struct packed_row stored = {.row = *row};
+    const bool is_key = row_key_clustering(key, &stored.clustering);
     COLUMBA_ASSERT(is_key && row_key_table(key) == TABLE_WIDE);
-    uint8_t *buffer = effects_allocate(&core->effects, TRUNCATION_ROW_BYTES);
-    if (buffer == nullptr) {
-        return false;
+    enum columba_error error = covers_apply(covers, stored.clustering, arena, row);
+    const bool changes = row_growth_bytes(*row) < row_growth_bytes(stored.row) ||
+                         truncation_outdates(*row, stored.row);
+    if (error != COLUMBA_OK || slice_equal(*row, stored.row) || !(changes || is_forced)) {
+        return error;
+    }
+    struct slice deletion;
+    error = covers_deletion(covers, &stored, arena, &deletion);
+    if (error != COLUMBA_OK) {
+        return error;
     }
     const struct id partition = row_key_partition(key);
-    collect_note(core, &partition, clustering);
-    return batch_write(core, EFFECT_MERGE, key, covers_deletion(covers, clustering, buffer));
+    collect_note(core, &partition, stored.clustering);
+    return batch_write(core, EFFECT_MERGE, key, deletion) ? COLUMBA_OK : ERR_NO_MEMORY;
 }
 
 /* A stop that finds work in flight counts as a crash. */
@@ -159,15 +168,9 @@ static struct slice rows_delete(struct core *core, struct op *op, struct slice p
     packed_reader_init(&reader, packed);
     while (op->status.error == COLUMBA_OK && packed_reader_next(&reader, &row)) {
         struct slice covered = row.row;
-        op->status.error =
-            covers_apply(sweep->covers, row.clustering, &core->effects.arena, &covered);
         const struct key_bytes key = key_bytes_of(sweep, TABLE_WIDE, row.clustering);
-        const size_t left_bytes = row_growth_bytes(covered);
-        if (op->status.error == COLUMBA_OK && left_bytes < row_growth_bytes(row.row) &&
-            !cover_sweep_row(core, sweep->covers, key_slice(&key))) {
-            op->status.error = ERR_NO_MEMORY;
-        }
-        are_bare = are_bare && left_bytes == 0;
+        op->status.error = cover_sweep_row(core, sweep->covers, key_slice(&key), false, &covered);
+        are_bare = are_bare && row_growth_bytes(covered) == 0;
         bare = are_bare ? row.clustering : bare;
         sweep->next = clustering_next(RUN_OF_SWEPT_ROWS, clustering_copy(row.clustering), true);
     }

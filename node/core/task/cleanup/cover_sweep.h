@@ -10,6 +10,7 @@
 #ifndef COLUMBA_NODE_CORE_TASK_CLEANUP_COVER_SWEEP_H
 #define COLUMBA_NODE_CORE_TASK_CLEANUP_COVER_SWEEP_H
 
+#include "base/error.h"
 #include "base/id.h"
 #include "base/slice.h"
 
@@ -32,8 +33,11 @@ void cover_sweep_start(struct core *core);
  * unless that is 0. False: no memory. */
 [[nodiscard]] bool cover_sweep_add(struct core *core, const struct id *partition,
                                    struct slice covers, uint64_t purged_ms);
-/* Adds the deletion of one covered WIDE row to the open batch. False: no memory. */
-[[nodiscard]] bool cover_sweep_row(struct core *core, struct slice covers, struct slice key);
+/* Sweeps one stored WIDE row in the open batch, if that changes its columns or their generation, or
+ * if `is_forced`. `row` is empty if it is not stored, and becomes what the covers leave of it. */
+[[nodiscard]] enum columba_error cover_sweep_row(struct core *core, struct slice covers,
+                                                 struct slice key, bool is_forced,
+                                                 struct slice *row);
 
 void cover_sweep_tick(struct core *core);
 uint64_t cover_sweep_due_ms(const struct core *core);

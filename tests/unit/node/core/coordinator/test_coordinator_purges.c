@@ -168,7 +168,7 @@ static void a_conditional_write_that_is_decided_survives_a_purge(void **state)
     const struct message_register_change decision = {
         .id = sharing_row_id(&write.partition, write.key),
         .operation = partition_id(),
-        .value = wide_row_make(&write, write.stamp, &world.arena)};
+        .value = wide_row_make(&write, write.stamp, CLUSTER_FORMAT_MAX, &world.arena)};
     assert_done(N3, REQUEST(REGISTER_CHANGE, .register_change = decision));
     churn(2, 2 * GROUPS_PER_ROW);
     assert_groups(N2, CONSISTENCY_ALL, 0, 2);

@@ -323,8 +323,9 @@ static struct slice shown_after(struct message_wide_write first, struct message_
 {
     struct slice merged;
     first.key = second.key = filler(1);
-    const struct slice versions[] = {wide_row_make(&first, 100, &world.arena),
-                                     wide_row_make(&second, second_stamp, &world.arena)};
+    const struct slice versions[] = {
+        wide_row_make(&first, 100, CLUSTER_FORMAT_MAX, &world.arena),
+        wide_row_make(&second, second_stamp, CLUSTER_FORMAT_MAX, &world.arena)};
     assert_int_equal(row_merge(TABLE_WIDE, versions, 2, &world.arena, &merged), COLUMBA_OK);
     struct writer shown = writer_of(arena_allocate(&world.arena, KIB), KIB);
     wide_row_show(merged, 1, slice_of(NULL, 0), &shown);
@@ -364,7 +365,7 @@ static void a_condition_is_of_a_columns_value_or_of_its_absence(void **state)
                                     column_of(WIDE_LAST, "name", "Rome")};
     struct message_wide_change change = {.key = filler(1), .columns = columns_of(columns, 1)};
     const struct message_wide_write write = wide_change_write(&change);
-    const struct slice row = wide_row_make(&write, 100, &world.arena);
+    const struct slice row = wide_row_make(&write, 100, CLUSTER_FORMAT_MAX, &world.arena);
     for (size_t i = 0; i < COUNT_OF(columns); i++) {
         const struct slice condition = columns_of(columns + i, 1);
         assert_int_equal(wide_row_meets(row, 1, &(struct message_wide_change){.has = condition}),
@@ -435,7 +436,7 @@ static void a_row_shows_the_columns_that_are_asked_for_while_they_last(void **st
     columns[1].is_removed = true;
     columns[0].expires_ms = life_ms;
     const struct message_wide_write write = {.key = filler(1), .columns = columns_of(columns, 4)};
-    const struct slice row = wide_row_make(&write, stamp, &world.arena);
+    const struct slice row = wide_row_make(&write, stamp, CLUSTER_FORMAT_MAX, &world.arena);
     assert_int_equal(wide_row_newest(row), stamp);
     assert_true(
         wide_row_meets(row, 0, &(struct message_wide_change){.lacks = columns_of(columns + 1, 1)}));
@@ -666,7 +667,7 @@ static void each_of_several_conditions_counts(void **state)
         column_of(WIDE_GREATEST, "a", "3"), column_of(WIDE_ELEMENT, "s", "y")};
     const struct slice row =
         wide_row_make(&(struct message_wide_write){.key = filler(1), .columns = columns_of(has, 4)},
-                      100, &world.arena);
+                      100, CLUSTER_FORMAT_MAX, &world.arena);
     for (unsigned lacking = 0; lacking < 16; lacking++) {
         struct wide_column mixed[4];
         for (unsigned i = 0; i < 4; i++) {

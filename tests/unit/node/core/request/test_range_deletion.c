@@ -251,6 +251,35 @@ static void a_delayed_deletion_spares_a_later_puts_greatest_column(void **state)
         stored_cell(PARTITION_WIDE, ROWS, TABLE_WIDE, key_of(2), COLUMN_WIDE_GREATEST).value, "2");
 }
 
+static void a_cover_that_arrives_late_spares_the_columns_of_later_puts(void **state)
+{
+    (void)state;
+    struct writer first = writer_with(64);
+    wide_column_write(&first, &(struct wide_column){
+                                  .kind = WIDE_FIRST, .name = TEXT("owner"), .value = TEXT("ann")});
+    assert_int_equal(put(1, greatest("1"), stamp_next()), COLUMBA_OK);
+    uint8_t buffer[COVER_ROW_BYTES];
+    const struct cover cover = {.stamp = stamp_next(), .begins_generation = true};
+    assert_int_equal(put(2, greatest("2"), stamp_next()), COLUMBA_OK);
+    assert_int_equal(put(3, writer_done(&first), stamp_next()), COLUMBA_OK);
+    assert_int_equal(put(4, writer_done(&first), stamp_next()), COLUMBA_OK);
+
+    struct writer packed = writer_with(COVER_ROW_BYTES);
+    packed_row_write(&packed,
+                     &(struct packed_row){TABLE_COVER, NOTHING, cover_encode(&cover, buffer)});
+    struct message *hint = write_of(PARTITION_WIDE, ROWS, writer_done(&packed));
+    hint->write.is_repair = true;
+    assert_peer_asked(hint, COLUMBA_OK);
+    assert_int_equal(put(4, greatest("4"), stamp_next()), COLUMBA_OK);
+    for (unsigned sweeps = 0; sweeps < 2; sweeps++) {
+        assert_text(first_value(1), "");
+        assert_text(first_value(2), "2");
+        assert_text(first_value(3), "ann");
+        assert_text(first_value(4), "ann");
+        background_finish();
+    }
+}
+
 static void a_partition_without_room_for_a_cover_deletes_row_by_row(void **state)
 {
     (void)state;
@@ -289,13 +318,14 @@ static void covers_merge_in_any_order(void **state)
         }
         assert_bytes_equal(pair[0], expected);
     }
-    uint8_t found[TRUNCATION_ROW_BYTES];
-    uint8_t wanted[TRUNCATION_ROW_BYTES];
-    assert_bytes_equal(covers_deletion(expected, TEXT("c"), found),
-                       truncation_deletion(7, 5, wanted));
-    assert_bytes_equal(covers_deletion(expected, TEXT("d"), found),
-                       truncation_deletion(7, 0, wanted));
-    assert_int_equal(covers_deletion(expected, TEXT("e"), found).size, 0);
+    struct slice covered[3] = {};
+    for (size_t i = 0; i < 3; i++) {
+        assert_int_equal(covers_apply(expected, slice_of(&"cde"[i], 1), &solo.arena, &covered[i]),
+                         COLUMBA_OK);
+    }
+    assert_true(truncation_latest(covered[0]) == 7 && truncation_generation(covered[0]) == 5);
+    assert_true(truncation_latest(covered[1]) == 7 && truncation_generation(covered[1]) == 0);
+    assert_int_equal(covered[2].size, 0);
 }
 
 /* ---- sweeps ---- */
@@ -427,6 +457,7 @@ int main(void)
         TEST(a_conditional_put_sees_the_cover_and_outlasts_it),
         TEST(a_later_row_anywhere_in_the_range_is_reported),
         TEST(a_delayed_deletion_spares_a_later_puts_greatest_column),
+        TEST(a_cover_that_arrives_late_spares_the_columns_of_later_puts),
         TEST(a_partition_without_room_for_a_cover_deletes_row_by_row),
         TEST(covers_merge_in_any_order),
         TEST(a_sweep_outlasts_a_restart),

@@ -247,7 +247,8 @@ static void an_unlink_brings_the_devices_pin_into_the_ledger(void **state)
     assert_true(slice_equal(write.key, pin.key));
     memcpy(row.clustering, key, sizeof key);
     const struct key_bytes stored = row_key_encode(&row);
-    assert_true(bar_of_row(key_slice(&stored), wide_row_make(&write, 2, &arena), &bar));
+    assert_true(
+        bar_of_row(key_slice(&stored), wide_row_make(&write, 2, CLUSTER_FORMAT_MAX, &arena), &bar));
     assert_true(row_find(bar_row(&bar), COLUMN_WIDE_LAST, &cell));
     assert_int_equal(cell.expires_at_ms, DEVICE_KEYS_PIN_TTL_MS);
     arena_clear(&arena);
