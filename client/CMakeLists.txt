@@ -170,6 +170,7 @@ columba_unit_test(store_timed LIBS columba_client PkgConfig::NCURSES ${UNISTRING
         ${CMAKE_SOURCE_DIR}/tests/unit/client/store/test_store_timed_client.c
         ${CMAKE_SOURCE_DIR}/tests/unit/client/store/test_store_timed_keys.c
         ${CMAKE_SOURCE_DIR}/tests/unit/client/store/test_store_timed_trouble.c
+        ${CMAKE_SOURCE_DIR}/tests/unit/client/store/test_store_timed_transfers.c
         ${CMAKE_SOURCE_DIR}/tests/unit/client/store/test_store_timed_recovery.c
         ${CMAKE_SOURCE_DIR}/tests/unit/client/store/test_store_timed_archive.c)
 if(COLUMBA_TESTS)

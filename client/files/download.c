@@ -58,7 +58,7 @@ static void row_received(struct file_job *job)
         const struct object_request get = {
             .method = HTTP_GET, .body = transfer->piece, .bytes = transfer->piece_capacity};
         piece_object_await(&transfer->work, transfer->chunk, get, object_received);
-    } else if (sealed.size == 0 || sealed.size > transfer->piece_capacity) {
+    } else if (sealed.size == 0 || sealed.size > CHUNK_SEALED_BYTES) {
         future_refuse(job->future, ERR_NOT_FOUND, "the file was removed, or never fully uploaded");
     } else {
         memcpy(transfer->piece, sealed.data, sealed.size);
@@ -75,10 +75,10 @@ static void download_continue(struct file_job *job)
         piece_open(transfer);
         return;
     }
-    file_job_await(
-        job,
-        piece_row_get(job->client, &transfer->work.entry.file, transfer->chunk, &transfer->options),
-        row_received);
+    file_job_await(job,
+                   piece_window_read(&transfer->window, job->client, &transfer->work.entry.file,
+                                     transfer->chunk, &transfer->options),
+                   row_received);
 }
 
 /* A nonce begins with a counter from 1, so the storage cannot pass one piece off as another. */
@@ -118,8 +118,8 @@ struct columba_future *columba_download_read(struct columba_transfer *transfer, 
         download_continue(&work->job);
     } else {
         file_job_await(&work->job,
-                       piece_row_get(work->job.client, &work->entry.file, wanted_chunk(transfer),
-                                     &transfer->options),
+                       piece_window_read(&transfer->window, work->job.client, &work->entry.file,
+                                         wanted_chunk(transfer), &transfer->options),
                        nonce_received);
     }
     return call_end(future);

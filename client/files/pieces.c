@@ -5,9 +5,6 @@
 
 #include "base/assert.h"
 
-/* Just under 1 MiB, which bounds a transfer's memory. */
-#define OBJECT_CHUNKS 16U
-
 _Static_assert(COLUMBA_FILE_CHUNK_BYTES == CHUNK_BYTES, "a write is a chunk");
 
 static void job_left(struct columba_future *future)

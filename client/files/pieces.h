@@ -12,6 +12,8 @@
 
 #define NONCE_BYTES crypto_stream_chacha20_ietf_NONCEBYTES
 #define SEAL_BYTES crypto_secretstream_xchacha20poly1305_ABYTES
+/* Just under 1 MiB, which bounds a transfer's memory. */
+#define OBJECT_CHUNKS 16U
 
 /* A job that works on one file at a time. */
 struct piece_job {

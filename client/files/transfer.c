@@ -6,6 +6,8 @@
 
 #include "base/assert.h"
 
+_Static_assert(OBJECT_CHUNKS == PIECE_WINDOW_MAX, "one buffer holds an object or a window");
+
 /* call_begin has checked the options. */
 static void options_copy(struct columba_transfer *transfer, const struct columba_call *call)
 {
@@ -46,7 +48,9 @@ struct columba_transfer *transfer_create(struct columba_future *check,
     if (!file_check(check, file, bucket != NULL || !needs_bucket)) {
         return NULL;
     }
-    const size_t capacity = (size_t)piece_chunks(file) * CHUNK_SEALED_BYTES;
+    const uint32_t chunks = attachment_chunks(file->about.bytes);
+    const size_t capacity =
+        (size_t)(chunks < PIECE_WINDOW_MAX ? chunks : PIECE_WINDOW_MAX) * CHUNK_SEALED_BYTES;
     struct columba_transfer *transfer = sodium_malloc(sizeof(*transfer));
     uint8_t *piece = malloc(capacity);
     if (transfer == NULL || piece == NULL) {
@@ -115,6 +119,7 @@ void columba_transfer_close(struct columba_transfer *transfer)
         future_refuse(future, ERR_CANCELLED, "the transfer was closed");
         call_end(future);
     }
+    piece_window_clear(&transfer->window);
     file_job_clear(&transfer->work.job);
     free(transfer->piece);
     sodium_free(transfer);

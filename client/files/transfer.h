@@ -2,7 +2,7 @@
 #ifndef COLUMBA_CLIENT_FILES_TRANSFER_H
 #define COLUMBA_CLIENT_FILES_TRANSFER_H
 
-#include "client/files/pieces.h"
+#include "client/files/window.h"
 
 /* An upload is BROKEN during each call, and leaves that state only if the call succeeds. */
 enum transfer_state {
@@ -17,7 +17,8 @@ struct columba_transfer {
     crypto_generichash_state hash;
     struct piece_job work;
     struct columba_call options;
-    uint8_t *piece;
+    struct piece_window window;
+    uint8_t *piece; /* an upload to the nodes gathers a window of pieces here */
     size_t piece_capacity;
     size_t piece_bytes;
     struct {
@@ -25,7 +26,8 @@ struct columba_transfer {
         bool is_import;
         bool has_row; /* in the ledger, perhaps */
         uint64_t quota_bytes;
-        uint8_t nonce[NONCE_BYTES];
+        uint32_t unsent; /* the first chunk in `piece` that is not in a request yet */
+        uint8_t nonces[PIECE_WINDOW_MAX][NONCE_BYTES]; /* before each chunk in `piece` */
         char url[COLUMBA_MEDIA_URL_MAX_BYTES + 1];
     } upload;
     struct {

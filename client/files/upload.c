@@ -1,4 +1,7 @@
-/* An upload claims its space in the ledger, and then stores one piece after the other. */
+/*
+ * An upload claims its space in the ledger. It then gathers chunks, and stores them with the write
+ * that fills its buffer. No request is in flight between two calls, when nobody may dispatch.
+ */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -161,6 +164,37 @@ static void object_write(struct file_job *job)
     piece_object_await(&transfer->work, transfer->chunk - 1, put, step_succeed);
 }
 
+static struct columba_future *gathered_put(struct columba_transfer *transfer, uint32_t chunk)
+{
+    const struct attachment *file = &transfer->work.entry.file;
+    const size_t slot = chunk % PIECE_WINDOW_MAX;
+    const struct piece_write piece = {.chunk = chunk,
+                                      .nonce = transfer->upload.nonces[slot],
+                                      .sealed =
+                                          slice_of(transfer->piece + (slot * CHUNK_SEALED_BYTES),
+                                                   chunk_plain_bytes(file, chunk) + SEAL_BYTES)};
+    return piece_row_put(transfer->work.job.client, file, &piece, &transfer->options);
+}
+
+static void rows_write(struct file_job *job)
+{
+    struct columba_transfer *transfer = transfer_of(job);
+    uint32_t *unsent = &transfer->upload.unsent;
+    struct columba_future *oldest = NULL;
+    while (
+        !piece_window_take(&transfer->window, job->client, *unsent == transfer->chunk, &oldest)) {
+        if (*unsent == transfer->chunk) {
+            step_succeed(job);
+            return;
+        }
+        if (!claim_is_fresh(job->future, &transfer->work.entry)) {
+            return;
+        }
+        piece_window_add(&transfer->window, job->client, gathered_put(transfer, (*unsent)++));
+    }
+    file_job_await(job, oldest, rows_write);
+}
+
 /* False: an import has brought other bytes than its URL describes. */
 static bool url_complete(struct columba_transfer *transfer)
 {
@@ -180,8 +214,9 @@ static void chunk_write(struct columba_transfer *transfer, struct slice plain)
     const struct attachment *file = &transfer->work.entry.file;
     const uint32_t chunk = transfer->chunk;
     const bool is_last = chunk + 1 == attachment_chunks(file->about.bytes);
-    if (chunk % piece_chunks(file) == 0) {
-        memcpy(transfer->upload.nonce, transfer->stream.state.nonce, NONCE_BYTES);
+    const uint32_t slot = chunk % PIECE_WINDOW_MAX;
+    memcpy(transfer->upload.nonces[slot], transfer->stream.state.nonce, NONCE_BYTES);
+    if (slot == 0) {
         transfer->piece_bytes = 0;
     }
     COLUMBA_ASSERT(transfer->piece_bytes + plain.size + SEAL_BYTES <= transfer->piece_capacity);
@@ -191,15 +226,12 @@ static void chunk_write(struct columba_transfer *transfer, struct slice plain)
     transfer->chunk++;
     if (is_last && !url_complete(transfer)) {
         future_refuse(job->future, ERR_INVALID, "the file does not match the hash in its URL");
-    } else if (is_last || transfer->piece_bytes == transfer->piece_capacity) {
-        const struct piece_write piece = {.chunk = chunk,
-                                          .nonce = transfer->upload.nonce,
-                                          .sealed =
-                                              slice_of(transfer->piece, transfer->piece_bytes)};
-        file_job_await(job, piece_row_put(job->client, file, &piece, &transfer->options),
-                       piece_is_object(file) ? object_write : step_succeed);
-    } else {
+    } else if (!is_last && slot + 1 < PIECE_WINDOW_MAX) {
         step_succeed(job);
+    } else if (piece_is_object(file)) {
+        file_job_await(job, gathered_put(transfer, chunk - slot), object_write);
+    } else {
+        rows_write(job);
     }
 }
 
@@ -260,6 +292,7 @@ struct columba_future *columba_upload_discard(struct columba_transfer *transfer)
         return call_end(future);
     }
     transfer->state = TRANSFER_BROKEN;
+    piece_window_clear(&transfer->window);
     /* An import may have met the file that it brings, so only a sweep can decide. */
     if (transfer->upload.has_row && !transfer->upload.is_import) {
         claim_shrink(transfer);

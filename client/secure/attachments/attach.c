@@ -32,6 +32,8 @@
 #define UNSENT_DEFAULT_S (FILE_UNSENT_UNSET_S + 1U)
 
 static void attach_step(struct transfer *transfer);
+static void window_await(struct transfer *transfer);
+static void rows_ask(struct transfer *transfer);
 
 /* As transfer_is_answered. After an error that may pass, an upload that can be deferred goes on
  * with `offline` instead of failing. */
@@ -45,6 +47,7 @@ static bool is_online(struct columba_future *asked, struct transfer *transfer,
         return transfer_is_answered(asked, transfer);
     }
     transfer->asking = NULL;
+    piece_window_clear(&transfer->window);
     transfer->offline = asked->error;
     transfer_next(transfer, offline);
     return false;
@@ -75,7 +78,7 @@ static bool chunk_is_as_hashed(struct transfer *transfer)
 
 static void attach_stored(struct transfer *transfer)
 {
-    transfer_advance(transfer);
+    transfer_advance(transfer, transfer->window.count);
     transfer_next(transfer, attach_step);
 }
 
@@ -83,9 +86,21 @@ static void chunk_stored(struct columba_future *asked, void *user)
 {
     struct transfer *transfer = user;
     if (asked->client != NULL && is_online(asked, transfer, attach_stored)) {
-        attach_stored(transfer);
+        window_await(transfer);
     }
     columba_future_destroy(asked);
+}
+
+/* Until the next chunk may be written or, behind the last, until all are stored. */
+static void window_await(struct transfer *transfer)
+{
+    struct columba_future *oldest = NULL;
+    if (piece_window_take(&transfer->window, transfer->secure->client,
+                          transfer_is_at_last(transfer), &oldest)) {
+        transfer_ask(transfer, oldest, chunk_stored);
+    } else {
+        attach_stored(transfer);
+    }
 }
 
 static void endpoint_took(void *user, const struct columba_error_info *error, struct slice chunk)
@@ -105,9 +120,10 @@ static void chunk_put(struct transfer *transfer, size_t size)
                                       .sealed = slice_of(transfer->seal, size),
                                       .lifetime_s = transfer->lifetime_s};
     if (claim_is_fresh(transfer->future, &transfer->entry)) {
-        transfer_ask(transfer,
-                     piece_row_put(transfer->secure->client, &transfer->attachment, &piece, NULL),
-                     chunk_stored);
+        struct columba_client *client = transfer->secure->client;
+        piece_window_add(&transfer->window, client,
+                         piece_row_put(client, &transfer->attachment, &piece, NULL));
+        window_await(transfer);
     }
 }
 
@@ -131,6 +147,7 @@ static void chunk_store(struct transfer *transfer, size_t size)
 
 static void attach_end(struct transfer *transfer)
 {
+    COLUMBA_ASSERT(transfer->window.count == 0);
     struct device *device = transfer->secure->device;
     struct database *cache = transfer->secure->cache;
     struct deferred_upload later = {.lifetime_s = transfer->lifetime_s};
@@ -200,17 +217,34 @@ static void attach_step(struct transfer *transfer)
     chunk_store(transfer, size + SEAL_BYTES);
 }
 
-/* The last row that there is of it: they were stored one after the other. */
+/* Takes the next stored chunks, from the last downwards. False: there are none. */
+static bool rows_note(struct transfer *transfer, const struct columba_row_page *page)
+{
+    for (size_t i = 0; i < page->row_count; i++) {
+        const struct columba_row *row = &page->rows[i];
+        if (row->row_bytes != CHUNK_ROW_BYTES || row_column(row, "nonce") == NULL) {
+            return false;
+        }
+        const uint32_t chunk = bytes_get_u32_be((const uint8_t *)row->row + ID_BYTES);
+        if (chunk + 1 != transfer->found.lowest) {
+            transfer->there = chunk + 1;
+        }
+        transfer->found.lowest = chunk;
+        transfer->found.count++;
+    }
+    return page->row_count > 0;
+}
+
+/* The upload resumes at the first missing chunk. That is within a window of the last stored one. */
 static void rows_told(struct columba_future *asked, void *user)
 {
     struct transfer *transfer = user;
     if (asked->client != NULL && is_online(asked, transfer, attach_step)) {
-        const struct columba_row_page *page = columba_future_rows(asked);
-        bool is_there = page->row_count > 0 && page->rows[0].row_bytes == CHUNK_ROW_BYTES &&
-                        row_column(page->rows, "nonce") != NULL;
-        transfer->there =
-            is_there ? bytes_get_u32_be((const uint8_t *)page->rows[0].row + ID_BYTES) + 1 : 0;
-        transfer_next(transfer, attach_step);
+        const bool has_rows = rows_note(transfer, columba_future_rows(asked));
+        const bool goes_on =
+            has_rows && transfer->found.lowest > 0 && transfer->found.count < PIECE_WINDOW_MAX;
+        transfer->there = has_rows ? transfer->there : 0;
+        transfer_next(transfer, goes_on ? rows_ask : attach_step);
     }
     columba_future_destroy(asked);
 }
@@ -219,7 +253,8 @@ static void rows_ask(struct transfer *transfer)
 {
     const struct attachment *file = &transfer->attachment;
     const struct file_row from = file_chunk_row(file->owner, &file->id, 0);
-    const struct file_row to = file_chunk_row(file->owner, &file->id, UINT32_MAX);
+    const struct file_row to = file_chunk_row(file->owner, &file->id, transfer->found.lowest);
+    static const char *const nonce = "nonce";
     const struct columba_row_range range = {.table = from.table,
                                             .partition = from.partition,
                                             .partition_bytes = from.partition_bytes,
@@ -228,7 +263,9 @@ static void rows_ask(struct transfer *transfer)
                                             .to = to.key,
                                             .to_bytes = to.key_bytes,
                                             .backwards = true,
-                                            .limit = 1};
+                                            .limit = PIECE_WINDOW_MAX - transfer->found.count,
+                                            .columns = &nonce,
+                                            .column_count = 1};
     transfer_ask(transfer, columba_row_scan(transfer->secure->client, &range, NULL), rows_told);
 }
 
@@ -236,6 +273,7 @@ static void space_claimed(struct columba_future *asked, void *user)
 {
     struct transfer *transfer = user;
     if (asked->client != NULL && is_online(asked, transfer, attach_step)) {
+        transfer->found.lowest = UINT32_MAX;
         transfer_next(transfer, transfer->is_resumed ? rows_ask : attach_step);
     }
     columba_future_destroy(asked);

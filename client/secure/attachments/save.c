@@ -146,7 +146,7 @@ static void chunk_take(struct transfer *transfer, struct slice sealed)
         transfer_refuse_file(transfer, transfer->part);
         return;
     }
-    transfer_advance(transfer);
+    transfer_advance(transfer, 0);
     transfer_next(transfer, save_step);
 }
 
@@ -184,7 +184,9 @@ static void chunk_ask(struct transfer *transfer)
     if (size > 0) {
         chunk_take(transfer, slice_of(transfer->seal, size));
     } else {
-        transfer_ask(transfer, piece_row_get(transfer->secure->client, file, transfer->chunk, NULL),
+        transfer_ask(transfer,
+                     piece_window_read(&transfer->window, transfer->secure->client, file,
+                                       transfer->chunk, NULL),
                      chunk_came);
     }
 }
@@ -204,7 +206,7 @@ static void save_step(struct transfer *transfer)
         crypto_generichash_update(&transfer->hash, transfer->bytes, size);
         chunk_seal(&transfer->chunks, slice_of(transfer->bytes, size),
                    transfer_is_at_last(transfer), transfer->seal);
-        transfer_advance(transfer);
+        transfer_advance(transfer, 0);
         transfer_next(transfer, save_step);
     } else if (transfer->endpoint != NULL) {
         endpoint_get(transfer->endpoint, transfer->chunk);

@@ -17,6 +17,7 @@ static void transfer_free(struct transfer *transfer)
     list_remove(&transfer->link);
     alarm_clear(&transfer->turn);
     columba_future_destroy(transfer->asking);
+    piece_window_clear(&transfer->window);
     if (transfer->plain >= 0) {
         file_lock_close(transfer->plain, library_is_own(transfer->secure->client));
     }
@@ -178,11 +179,12 @@ struct database *transfer_cache(const struct transfer *transfer)
                                                                         : NULL;
 }
 
-void transfer_advance(struct transfer *transfer)
+void transfer_advance(struct transfer *transfer, uint32_t in_flight)
 {
     transfer->chunk++;
-    if (transfer->finished < transfer->chunk) {
-        transfer->finished = transfer->chunk;
+    COLUMBA_ASSERT(in_flight <= transfer->chunk);
+    if (transfer->finished < transfer->chunk - in_flight) {
+        transfer->finished = transfer->chunk - in_flight;
     }
 }
 

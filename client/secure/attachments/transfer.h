@@ -9,7 +9,7 @@
 #ifndef COLUMBA_CLIENT_SECURE_ATTACHMENTS_TRANSFER_H
 #define COLUMBA_CLIENT_SECURE_ATTACHMENTS_TRANSFER_H
 
-#include "client/files/pieces.h"
+#include "client/files/window.h"
 #include "client/secure/attachments/endpoint.h"
 #include "client/secure/job.h"
 
@@ -20,6 +20,7 @@ struct transfer {
     struct columba_secure *secure;
     struct columba_future *future;
     struct columba_future *asking; /* a node; NULL: nobody is asked */
+    struct piece_window window;    /* the other chunks in flight */
     struct alarm turn;
     void (*step)(struct transfer *transfer);
     struct attachment attachment;
@@ -44,7 +45,11 @@ struct transfer {
     crypto_generichash_state hash;
     uint8_t (*marks)[MARK_BYTES]; /* attach: the hash up to each chunk, when it got its key */
     uint32_t chunk;
-    uint32_t there;    /* so many are there from an attempt before */
+    uint32_t there; /* so many are there from an attempt before */
+    struct {        /* attach: the search for `there` on the nodes */
+        uint32_t lowest;
+        uint32_t count;
+    } found;
     uint32_t finished; /* chunks that are stored or saved; it never falls */
     bool drops_part;   /* transfer_drop_part_unless_resumable */
     uint8_t bytes[CHUNK_BYTES];
@@ -80,8 +85,8 @@ uint32_t transfer_chunks(const struct transfer *transfer);
 bool transfer_is_at_last(const struct transfer *transfer);
 size_t transfer_plain_bytes(const struct transfer *transfer);
 struct database *transfer_cache(const struct transfer *transfer);
-/* The chunk is stored or saved. */
-void transfer_advance(struct transfer *transfer);
+/* On to the next chunk. All before it are stored or saved, except the last `in_flight`. */
+void transfer_advance(struct transfer *transfer, uint32_t in_flight);
 void transfer_rewind(struct transfer *transfer);
 bool transfer_write_at(int file, const uint8_t *bytes, size_t size, uint64_t at);
 bool transfer_plain_read(struct transfer *transfer);

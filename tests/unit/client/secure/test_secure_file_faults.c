@@ -2,7 +2,7 @@
 #include "base/bytes.h"
 #include "secure_file_world.h"
 
-#include "client/files/attachment.h"
+#include "client/files/window.h"
 #include "tests/unit/support/call_faults.h"
 
 #define FILE_CALLS "open pwrite ftruncate fsync rename renameat2"
@@ -485,12 +485,13 @@ static bool has_257_chunks(struct fake_node *whose, const struct message *reques
         wide_column_write(&columns,
                           &(struct wide_column){.kind = WIDE_LAST, .name = slice_of_text("nonce")});
         memcpy(key, read->from.data, ID_BYTES);
-        bytes_put_u32_be(key + ID_BYTES, 256);
+        const uint32_t end = bytes_get_u32_be(read->to.data + ID_BYTES);
+        bytes_put_u32_be(key + ID_BYTES, end > 256 ? 256 : end - 1);
         row.columns = writer_done(&columns);
         *answer = (struct message){
             .type = MESSAGE_WIDE_PAGE,
             .wide_page = {.rows = &row,
-                          .row_count = read->limit == 1 &&
+                          .row_count = read->limit <= PIECE_WINDOW_MAX &&
                                        bytes_get_u32_be(read->from.data + ID_BYTES) == 0 &&
                                        slice_compare(row.key, read->to) < 0}};
         return true;

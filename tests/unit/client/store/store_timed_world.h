@@ -667,6 +667,7 @@ int test_store_timed_order(void);
 int test_store_timed_client(void);
 int test_store_timed_keys(void);
 int test_store_timed_trouble(void);
+int test_store_timed_transfers(void);
 int test_store_timed_archive(void);
 int test_store_timed_recovery(void);
 
