@@ -159,6 +159,7 @@ columba_unit_test(store_timed LIBS columba_client PkgConfig::NCURSES ${UNISTRING
     SOURCES $<TARGET_OBJECTS:columba_chat> $<TARGET_OBJECTS:columba_screen>
         ${CMAKE_SOURCE_DIR}/tests/unit/client/store/store_ground.c
         ${CMAKE_SOURCE_DIR}/tests/unit/client/store/test_store_timed_chat.c
+        ${CMAKE_SOURCE_DIR}/tests/unit/client/store/test_store_timed_costs.c
         ${CMAKE_SOURCE_DIR}/tests/unit/client/store/test_store_timed_news.c
         ${CMAKE_SOURCE_DIR}/tests/unit/client/store/test_store_timed_calls.c
         ${CMAKE_SOURCE_DIR}/tests/unit/client/store/test_store_timed_lists.c

@@ -203,8 +203,7 @@ struct typing {
 struct trim {
     struct alarm alarm;
     uint64_t bounded_ms; /* monotonic, of the last look at the bounds; 0: there is more to do */
-    uint64_t merged_ms;  /* … and of the last merge of the words */
-    uint64_t merging;    /* texts whose words are being taken out now */
+    uint64_t rebuilt_ms; /* … and when the index for the search last lost its last gap */
     uint64_t hidden_ms;  /* by the nodes' clock: lists were told of lifetimes that end up to here */
     /* As the application says; 0: no bound. */
     uint32_t keep_messages;
@@ -505,7 +504,6 @@ bool post_row(struct columba_store *store, const struct post *post, struct arena
 bool post_is_over(const struct columba_store *store, const struct post *post);
 /* Gives the index the messages that it lacks: after a migration, or for want of a key. */
 void posts_index(struct columba_store *store);
-void post_words_put(struct database *database, uint64_t number, struct slice text);
 /* By number, into the scratch memory. */
 bool post_of_number(struct columba_store *store, uint64_t number, struct post *out_post);
 /* The same, by id. */
@@ -599,9 +597,8 @@ void changes_told(struct database *database, uint64_t post);
 /* Those that have not left, or failed. False: there were none. */
 bool changes_cancel(struct database *database, uint64_t post);
 bool changes_retry(struct database *database, uint64_t post);
-/* Messages whose text, as the user has changed it, has the words: their numbers as a JSON array.
- * The caller's, to free; NULL: it has failed. */
-char *changes_find(struct columba_store *store, const char *words);
+/* As search_index_find, for the texts that the user has edited. */
+void changes_find(struct database *database, const char *query, sqlite3_str *numbers);
 /* False: no memory. */
 bool changes_show(struct columba_store *store, struct columba_future *page,
                   struct columba_stored_message *out);

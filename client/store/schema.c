@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "base/name.h"
-#include "client/store/lists/words.h"
 
 /* What this device has opened, or sent, is to be saved to its archive: archive_file.h. */
 #define THEN_UNSAVED                                                                               \
@@ -21,17 +20,21 @@
 #define THEN_REDRAWN                                                                               \
     " BEGIN UPDATE message SET version = version + 1 WHERE number = new.number; END;"
 
+#define UNINDEX_PART_OF                                                                            \
+    " UPDATE search_part SET is_indexed = 0 WHERE is_indexed AND last ="                           \
+    " (SELECT min(last) FROM search_part WHERE last >="
+
 /* An id that waits (post.c) is one of a message that has not left. `countable` is 1 for what can be
  * unread. `version` counts changes: by it a list knows what to draw again. `gone_ms` is when a
  * message's time is over; 0: never. `is_sealed`: it is encrypted for devices, and what its row has
- * of text this one has opened, or written. `old_words` counts texts whose words the index may still
- * have. `chosen` has the user's choices that the nodes do not know yet, `choice` counts them. A
- * change of a message (change.c) leaves before the messages of its conversation with a number above
- * `behind`. `is_secure`: with a device, by which all that is sent is encrypted. `title` is what the
- * nodes said (titles.c), unless it has to be asked for: then `is_titled` is 0. `other` is the other
- * user of a direct conversation, where its name does not tell. `secrecy`: enum secrecy.
- * `is_hidden`: 1 where the user is deleting it, and 2 where its `sender` is blocked. Of `blocked`,
- * `is_chosen` is what the nodes do not know yet, and `is_met` what their list has had (blocked.c).
+ * of text this one has opened, or written. `chosen` has the user's choices that the nodes do not
+ * know yet, `choice` counts them. A change of a message (change.c) leaves before the messages of
+ * its conversation with a number above `behind`. `is_secure`: with a device, by which all that is
+ * sent is encrypted. `title` is what the nodes said (titles.c), unless it has to be asked for: then
+ * `is_titled` is 0. `other` is the other user of a direct conversation, where its name does not
+ * tell. `secrecy`: enum secrecy. `is_hidden`: 1 where the user is deleting it, and 2 where its
+ * `sender` is blocked. Of `blocked`, `is_chosen` is what the nodes do not know yet, and `is_met`
+ * what their list has had (blocked.c).
  *
  * These are the tables of format 7, and never change: add a migration below.
  */
@@ -91,7 +94,7 @@ static const char *const tables[] = {
 /* One entry for each format; docs/reference/formats.md names the newest. */
 static const char *const migrations[] = {
     /* Words are folded by words.c. `unindexed`: messages that have still to enter the index. */
-    [8] = "DROP TABLE IF EXISTS word;" WORDS_TABLE "; UPDATE owner SET old_words = 0;"
+    [8] = "DROP TABLE IF EXISTS word; CREATE VIRTUAL TABLE word USING fts5 (text);"
           "CREATE TABLE unindexed (number INTEGER PRIMARY KEY);"
           "INSERT INTO unindexed SELECT number FROM message, owner WHERE is_searchable",
     /* `incoming`: 1 once the session has delivered another user's message, 2 once the application
@@ -228,6 +231,25 @@ static const char *const migrations[] = {
            " PRIMARY KEY (conversation, value)) WITHOUT ROWID;"
            "CREATE TABLE bundle (number INTEGER PRIMARY KEY, part INTEGER NOT NULL DEFAULT 0,"
            " until_ms INTEGER NOT NULL);"
+           /* lists/search_index.h. An offset is the part's `last` minus a text's number. */
+           "CREATE TABLE search_text (number INTEGER PRIMARY KEY, text TEXT NOT NULL);"
+           "INSERT INTO search_text SELECT id, c0 FROM word_content;"
+           "DROP TABLE word; ALTER TABLE owner DROP COLUMN old_words;"
+           "CREATE TABLE search_part (last INTEGER PRIMARY KEY, is_indexed INTEGER NOT NULL);"
+           "INSERT INTO search_part VALUES (0x7fffffffffffffff, 0);"
+           "CREATE TABLE search_term (part INTEGER NOT NULL, term TEXT NOT NULL,"
+           " offsets TEXT NOT NULL, PRIMARY KEY (part, term)) WITHOUT ROWID;"
+           "CREATE TRIGGER search_part_changed AFTER UPDATE ON search_part"
+           " BEGIN DELETE FROM search_term WHERE part = old.last; END;"
+           "CREATE TRIGGER search_text_came AFTER INSERT ON search_text"
+           " BEGIN" UNINDEX_PART_OF " new.number); END;"
+           "CREATE TRIGGER search_text_changed AFTER UPDATE ON search_text"
+           " BEGIN" UNINDEX_PART_OF " old.number); END;"
+           "CREATE TRIGGER search_text_left AFTER DELETE ON search_text"
+           " BEGIN" UNINDEX_PART_OF " old.number); END;"
+           "CREATE TRIGGER search_message_left AFTER DELETE ON message"
+           " BEGIN DELETE FROM search_text WHERE number = old.number;"
+           " DELETE FROM unindexed WHERE number = old.number; END;"
            "UPDATE conversation SET is_titled = 0",
 };
 

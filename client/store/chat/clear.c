@@ -30,12 +30,8 @@ static void cleared_remove(struct database *database, const struct id *conversat
                 "REPLACE INTO unsaved (conversation, id, is_hidden) SELECT ?1, id, 1" CLEARED
                 " AND is_sealed AND EXISTS (SELECT 1 FROM archive)",
                 id);
-    database_do(database, "DELETE FROM word WHERE rowid IN (SELECT number" CLEARED ")", id);
-    database_do(database, "DELETE FROM unindexed WHERE number IN (SELECT number" CLEARED ")", id);
     database_do(database, "DELETE FROM change WHERE post IN (SELECT number" CLEARED ")", id);
-    if (database_do(database, "DELETE" CLEARED, id) > 0) {
-        database_do(database, "UPDATE owner SET old_words = old_words + 1", NO_VALUES);
-    }
+    database_do(database, "DELETE" CLEARED, id);
     database_do(database,
                 "DELETE FROM story WHERE conversation = ?1"
                 " AND id <= (SELECT cleared FROM conversation WHERE id = ?1)",

@@ -5,6 +5,7 @@
 #include "client/store/chat/chat.h"
 #include "client/store/internal.h"
 #include "client/store/lists/window.h"
+#include "client/store/lists/search_index.h"
 #include "client/store/lists/words.h"
 
 #define CONVERSATIONS_DEFAULT 100u
@@ -514,22 +515,44 @@ static void matches_add(struct columba_list *list, struct view *view, sqlite3_st
 
 /* The index has what the nodes gave; what the user is changing is shown otherwise. */
 #define FOUND_SELECT                                                                               \
-    "SELECT" POST_COLUMNS "FROM (SELECT rowid AS found FROM word WHERE word MATCH ?1"              \
-    " AND rowid NOT IN (SELECT post FROM change WHERE kind IN (?5, ?6) AND state != 6)"            \
+    "SELECT" POST_COLUMNS "FROM (SELECT value AS found FROM json_each(?1)"                         \
+    " WHERE value NOT IN (SELECT post FROM change WHERE kind IN (?5, ?6) AND state != 6)"          \
     " UNION ALL SELECT value FROM json_each(?4)) JOIN message ON message.number = found"           \
     " WHERE is_hidden = 0 AND (?2 = x'' OR message.conversation = ?2)"                             \
     " AND gone_ms NOT BETWEEN 1 AND ?7"
 
+/* JSON arrays of the numbers of the messages whose text matches. */
+struct matches {
+    char *stored;
+    char *edited;
+};
+
+/* For sqlite3_free. NULL: the transaction has failed. */
+static char *matches_find(struct columba_list *list,
+                          void (*find)(struct database *, const char *, sqlite3_str *))
+{
+    struct database *database = &list->store->database;
+    sqlite3_str *numbers = sqlite3_str_new(NULL);
+    sqlite3_str_appendall(numbers, "[");
+    find(database, list->words, numbers);
+    sqlite3_str_appendall(numbers, "0]"); /* no message has that number */
+    char *array = sqlite3_str_finish(numbers);
+    if (array == NULL) {
+        database_fail(database, ERR_NO_MEMORY, error_text(ERR_NO_MEMORY));
+    }
+    return array;
+}
+
 /* ?8 is `bound`. */
-static sqlite3_stmt *found_query(struct columba_list *list, const char *sql, const char *edited,
-                                 const struct id *bound)
+static sqlite3_stmt *found_query(struct columba_list *list, const char *sql,
+                                 const struct matches *matches, const struct id *bound)
 {
     struct columba_store *store = list->store;
     const bool is_any = id_is_zero(&list->conversation);
     return database_ask(&store->database, sql,
-                        VALUES(of_text(list->words),
+                        VALUES(of_text(matches->stored),
                                of_bytes(slice_of(list->conversation.bytes, is_any ? 0 : ID_BYTES)),
-                               of_number((uint64_t)list->limit + 1), of_text(edited),
+                               of_number((uint64_t)list->limit + 1), of_text(matches->edited),
                                of_number(CHANGE_EDIT), of_number(CHANGE_DELETION),
                                of_number(client_unix_ms(store->client->core)), of_id(bound)));
 }
@@ -538,22 +561,26 @@ static void found_read(struct columba_list *list, struct view *view)
 {
     struct columba_store *store = list->store;
     struct id top = span_end;
-    char *edited = changes_find(store, list->words);
-    if (edited == NULL) {
+    struct matches matches = {.stored = matches_find(list, search_index_find),
+                              .edited = matches_find(list, changes_find)};
+    if (matches.stored == NULL || matches.edited == NULL) {
+        sqlite3_free(matches.stored);
+        sqlite3_free(matches.edited);
         return;
     }
     if (window_refresh(store, &list->window)) {
         top = edge_find(list, view,
                         found_query(
                             list, FOUND_SELECT " AND message.id > ?8 ORDER BY message.id LIMIT ?3",
-                            edited, &list->window.center))
+                            &matches, &list->window.center))
                   .top;
     }
     matches_add(list, view,
                 found_query(list,
                             FOUND_SELECT " AND message.id <= ?8 ORDER BY message.id DESC LIMIT ?3",
-                            edited, &top));
-    free(edited);
+                            &matches, &top));
+    sqlite3_free(matches.stored);
+    sqlite3_free(matches.edited);
 }
 
 /* A message waits for its body and its conversation's name, without which nobody can answer it. */

@@ -1,10 +1,11 @@
 #include "base/bytes.h"
 #include "client/store/internal.h"
+#include "client/store/lists/search_index.h"
 
 /*
- * What leaves the file by itself: messages whose time is over, at that time; the oldest ones where
- * there is more than the application wants to keep; and what the index for the search still has of
- * texts that are gone.
+ * What leaves the file by itself: messages whose time is over, at that time, and the oldest ones
+ * where there is more than the application wants to keep. Afterwards the index for the search
+ * catches up.
  *
  * It is done in small steps, so that no dispatch takes long. What has still to be sent or archived
  * stays, and so do the newest message of each conversation and what a list shows. Where something
@@ -17,9 +18,8 @@
 #define STEP_MS 5u
 #define BOUNDS_MS 10000u
 #define EXPIRY_MAX_MS (24u * 3600u * 1000u)
-/* Pages of the index that one step merges; it is written anew at most so often. */
-#define MERGE_PAGES 200
-#define MERGE_MS 60000u
+/* Messages that expire one after the other would otherwise have their part rebuilt each time. */
+#define REBUILD_MS 60000u
 
 static uint64_t now_ms(const struct columba_store *store)
 {
@@ -183,38 +183,6 @@ static unsigned bounds_keep(struct columba_store *store)
     return count;
 }
 
-/* ---- words of texts that are gone ---- */
-
-static uint64_t old_words(struct database *database)
-{
-    sqlite3_stmt *owner = database_ask(database, "SELECT old_words FROM owner", NO_VALUES);
-    uint64_t count = database_row(database, owner) ? column_number(owner, 0) : 0;
-    database_enough(owner);
-    return count;
-}
-
-/* The index marks words as gone, and forgets them when it is merged, a part at a time. */
-static void words_merge(struct columba_store *store)
-{
-    struct trim *trim = &store->trim;
-    struct database *database = &store->database;
-    int64_t pages = trim->merging > 0 ? MERGE_PAGES : -MERGE_PAGES; /* below zero: all of it */
-    database_begin(database, DATABASE_WRITE);
-    uint64_t merging = trim->merging > 0 ? trim->merging : old_words(database);
-    int before = sqlite3_total_changes(database->handle);
-    database_do(database, "INSERT INTO word (word, rank) VALUES ('merge', ?1)",
-                VALUES(of_number((uint64_t)pages)));
-    bool is_over = sqlite3_total_changes(database->handle) - before < 2;
-    if (is_over) {
-        database_do(database, "UPDATE owner SET old_words = old_words - ?1",
-                    VALUES(of_number(merging)));
-    }
-    trim->merging = database_end(database) == COLUMBA_OK && !is_over ? merging : 0;
-    if (is_over) {
-        (void)database_log_empty(database); /* else scrub.c does it, a moment after the minute */
-    }
-}
-
 /* ---- when ---- */
 
 static uint64_t next_expiry_ms(struct columba_store *store, uint64_t hidden_ms)
@@ -240,6 +208,27 @@ static uint64_t due_in_ms(const struct columba_store *store, uint64_t last_ms, u
     return last_ms == 0 || since_ms >= every_ms ? 0 : every_ms - since_ms;
 }
 
+/* How soon the next step is due. */
+static uint64_t index_step(struct columba_store *store)
+{
+    struct database *database = &store->database;
+    const uint64_t rebuild_ms = due_in_ms(store, store->trim.rebuilt_ms, REBUILD_MS);
+    if (search_index_extend(database)) {
+        return STEP_MS;
+    }
+    if (!search_index_has_gap(database)) {
+        return UINT64_MAX;
+    }
+    if (rebuild_ms > 0) {
+        return rebuild_ms;
+    }
+    search_index_rebuild(database);
+    if (!search_index_has_gap(database)) {
+        store->trim.rebuilt_ms = library_now(store->client);
+    }
+    return STEP_MS;
+}
+
 /* What has to go; how soon the next is due. */
 static uint64_t messages_trim(struct columba_store *store)
 {
@@ -248,7 +237,6 @@ static uint64_t messages_trim(struct columba_store *store)
     const uint64_t hidden_ms = now_ms(store);
     unsigned count = expired_remove(store) + expired_hide(store, hidden_ms);
     uint64_t bounds_ms = due_in_ms(store, trim->bounded_ms, BOUNDS_MS);
-    uint64_t merge_ms = trim->merging > 0 ? 0 : due_in_ms(store, trim->merged_ms, MERGE_MS);
     if (bounds_ms == 0) {
         unsigned above = bounds_keep(store);
         trim->bounded_ms = above > 0 ? 0 : library_now(store->client);
@@ -258,19 +246,16 @@ static uint64_t messages_trim(struct columba_store *store)
     if (bounds_ms > 0 && after_ms > bounds_ms) {
         after_ms = bounds_ms; /* this change may have been the last one */
     }
-    bool has_words = store->is_searchable && old_words(&store->database) > 0;
+    if (count == 0 && store->is_searchable) {
+        const uint64_t index_ms = index_step(store);
+        after_ms = after_ms < index_ms ? after_ms : index_ms;
+    }
     if (database_end(&store->database) != COLUMBA_OK) {
         return BOUNDS_MS;
     }
     trim->hidden_ms = hidden_ms;
     if (count > 0) {
         store_changed(store);
-    } else if (has_words && merge_ms == 0) {
-        words_merge(store);
-        trim->merged_ms = library_now(store->client);
-        after_ms = trim->merging > 0 ? STEP_MS : after_ms;
-    } else if (has_words) {
-        after_ms = after_ms < merge_ms ? after_ms : merge_ms;
     }
     return after_ms;
 }
@@ -300,7 +285,6 @@ void trim_init(struct columba_store *store, const struct columba_store_new *open
 void trim_begin(struct columba_store *store)
 {
     struct trim *trim = &store->trim;
-    trim->merging = 0;
     alarm_init(&trim->alarm, trim_ring);
     alarm_set(store->client, &trim->alarm, 0);
 }
@@ -311,15 +295,6 @@ void trim_end(struct columba_store *store)
     alarm_clear(&store->trim.alarm);
     if (!library_is_own(store->client)) {
         return;
-    }
-    /* A closed file has no later chance to forget. */
-    database_begin(database, DATABASE_READ);
-    const bool has_words = store->is_searchable && old_words(database) > 0;
-    if (database_end(database) == COLUMBA_OK && has_words) {
-        database_begin(database, DATABASE_WRITE);
-        database_do_once(database, "INSERT INTO word (word) VALUES ('optimize');"
-                                   "UPDATE owner SET old_words = 0");
-        database_end(database);
     }
     /* Closing does this only if no reader has the file open. */
     (void)database_log_empty(database);

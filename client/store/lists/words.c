@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unicase.h>
 #include <unictype.h>
 #include <uninorm.h>
@@ -226,7 +227,8 @@ static size_t run_end(struct slice text, size_t at, bool is_of_spaces)
     return at;
 }
 
-/* Tokens hold no quotes, and within quotes nothing is an operator. Frees `query`. */
+/* A query is phrases in quotes, which no token holds. A space follows each or, if its last token
+ * may go on, a star. Frees `query`. */
 static char *phrase_append(char *query, struct slice word, bool is_prefix)
 {
     char *longer = NULL;
@@ -249,4 +251,42 @@ char *words_query(struct slice text)
         at = run_end(text, end, true);
     }
     return query;
+}
+
+static bool has_phrase(struct slice words, struct slice phrase, bool is_prefix)
+{
+    for (size_t at = 0, end = phrase.size; end <= words.size; at++, end++) {
+        if (words.data[at] == phrase.data[0] && (at == 0 || words.data[at - 1] == ' ') &&
+            (is_prefix || end == words.size || words.data[end] == ' ') &&
+            memcmp(words.data + at, phrase.data, phrase.size) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool words_match(struct slice words, const char *query)
+{
+    bool is_found = false;
+    for (size_t size = 0; *query != '\0'; query += size + strlen("\"\"*")) {
+        size = strcspn(query + 1, "\"");
+        if (size > 0 && !has_phrase(words, slice_of(query + 1, size), query[size + 2] == '*')) {
+            return false;
+        }
+        is_found = is_found || size > 0;
+    }
+    return is_found;
+}
+
+struct slice words_longest(const char *query, bool *out_is_prefix)
+{
+    struct slice longest = slice_of(query, 0);
+    for (size_t size = 0; *query != '\0'; query += size + 1) {
+        size = strcspn(query, " \"*");
+        if (size > longest.size) {
+            longest = slice_of(query, size);
+            *out_is_prefix = query[size] == '"' && query[size + 1] == '*';
+        }
+    }
+    return longest;
 }

@@ -1,3 +1,4 @@
+#include <stdlib.h>
 #include <string.h>
 
 #include "client/store/internal.h"
@@ -232,8 +233,8 @@ bool changes_retry(struct database *database, uint64_t post)
 
 /* ---- words, for the search ---- */
 
-/* The newest text of each message whose edit is shown already, in an index of their own. */
-static void edits_index(struct database *database, struct database *index)
+/* The newest text of each message whose edit is shown already. */
+void changes_find(struct database *database, const char *query, sqlite3_str *numbers)
 {
     sqlite3_stmt *next = database_ask(
         database,
@@ -241,31 +242,16 @@ static void edits_index(struct database *database, struct database *index)
         " (SELECT 1 FROM change WHERE post = c.post AND state != 6 AND (kind = ?2 OR"
         " (kind = ?1 AND number > c.number)))",
         VALUES(of_number(CHANGE_EDIT), of_number(CHANGE_DELETION)));
-    database_do_once(index, WORDS_TABLE);
     while (database_row(database, next)) {
-        post_words_put(index, column_number(next, 0), column_bytes(next, 1));
+        char *words = words_of_text(column_bytes(next, 1));
+        if (words == NULL) {
+            database_fail(database, ERR_NO_MEMORY, error_text(ERR_NO_MEMORY));
+        } else if (words_match(slice_of_text(words), query)) {
+            sqlite3_str_appendf(numbers, "%lld,", sqlite3_column_int64(next, 0));
+        }
+        free(words);
     }
     database_enough(next);
-}
-
-char *changes_find(struct columba_store *store, const char *words)
-{
-    struct database index;
-    char *found = NULL;
-    if (database_open(&index, ":memory:", false, NULL)) {
-        edits_index(&store->database, &index);
-        sqlite3_stmt *all =
-            database_ask(&index, "SELECT json_group_array(rowid) FROM word WHERE word MATCH ?1",
-                         VALUES(of_text(words)));
-        found =
-            database_row(&index, all) ? strdup((const char *)sqlite3_column_text(all, 0)) : NULL;
-        database_enough(all);
-    }
-    if (found == NULL) {
-        database_fail(&store->database, ERR_NO_MEMORY, error_text(ERR_NO_MEMORY));
-    }
-    database_close(&index);
-    return found;
 }
 
 /* ---- as it will be ---- */

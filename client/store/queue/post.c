@@ -7,7 +7,7 @@
 #include "client/store/resend/sharing.h"
 #include "client/store/resend/wanted.h"
 #include "client/store/row.h"
-#include "client/store/lists/words.h"
+#include "client/store/lists/search_index.h"
 #include "proto/content.h"
 #include "proto/file_rows.h"
 
@@ -152,20 +152,8 @@ bool post_show(struct columba_store *store, struct columba_future *page, const s
 
 /* ---- words, for the search ---- */
 
-void post_words_put(struct database *database, uint64_t number, struct slice text)
-{
-    char *words = words_of_text(text);
-    if (words == NULL) {
-        database_fail(database, ERR_NO_MEMORY, error_text(ERR_NO_MEMORY));
-    } else if (words[0] != '\0') {
-        database_do(database, "INSERT INTO word (rowid, text) VALUES (?1, ?2)",
-                    VALUES(of_number(number), of_text(words)));
-    }
-    free(words);
-}
-
 /* False: its body is sealed with an application key that this client lacks. */
-static bool words_add(struct columba_store *store, const struct post *post)
+static bool words_put(struct columba_store *store, const struct post *post)
 {
     struct columba_stored_message opened;
     bool lacks_key = false;
@@ -174,8 +162,8 @@ static bool words_add(struct columba_store *store, const struct post *post)
         database_fail(&store->database, ERR_NO_MEMORY, error_text(ERR_NO_MEMORY));
     } else {
         const struct columba_message *message = &opened.message;
-        post_words_put(&store->database, post->number,
-                       slice_of(message->body, message->body_bytes));
+        search_index_put(&store->database, post->number,
+                         slice_of(message->body, message->body_bytes));
         lacks_key =
             message->problem == COLUMBA_ERROR_WRONG_KEY && message->type != COLUMBA_TYPE_SECURE;
     }
@@ -188,17 +176,16 @@ static void unindexed_remove(struct database *database, uint64_t number)
     database_do(database, "DELETE FROM unindexed WHERE number = ?1", VALUES(of_number(number)));
 }
 
-static void words_change(struct columba_store *store, const struct post *post, bool is_added)
+static void words_update(struct columba_store *store, const struct post *post)
 {
-    const struct value *number = VALUES(of_number(post->number));
     if (!store->is_searchable) {
         return;
     }
-    if (!is_added) {
-        database_do(&store->database, "DELETE FROM word WHERE rowid = ?1", number);
+    if (words_put(store, post)) {
         unindexed_remove(&store->database, post->number);
-    } else if (!words_add(store, post)) {
-        database_do(&store->database, "INSERT INTO unindexed VALUES (?1)", number);
+    } else {
+        database_do(&store->database, "INSERT OR IGNORE INTO unindexed VALUES (?1)",
+                    VALUES(of_number(post->number)));
     }
 }
 
@@ -216,7 +203,7 @@ static bool unindexed_take(struct columba_store *store, uint64_t after, struct p
 void posts_index(struct columba_store *store)
 {
     for (struct post post = {.number = 0}; unindexed_take(store, post.number, &post);) {
-        if (words_add(store, &post)) {
+        if (words_put(store, &post)) {
             unindexed_remove(&store->database, post.number);
         }
     }
@@ -272,12 +259,6 @@ static struct slice encoded(struct columba_store *store, const struct message_hi
 static uint64_t gone_ms(const struct message_history_row *row)
 {
     return row->is_deleted || post_is_waiting(&row->message) ? 0 : call_expiry(row);
-}
-
-/* Words that were taken out of the index are in the file until it is merged (trim.c). */
-static void words_are_old(struct columba_store *store)
-{
-    database_do(&store->database, "UPDATE owner SET old_words = old_words + 1", NO_VALUES);
 }
 
 /* The column `form`. */
@@ -375,7 +356,7 @@ static void post_insert(struct columba_store *store, const struct id *conversati
         ciphertext_want(store, &post, row);
     }
     conversation_heard(store, conversation, secrecy_of(row, is_sealed));
-    words_change(store, &post, true);
+    words_update(store, &post);
 }
 
 static bool post_update(struct columba_store *store, const struct post *post,
@@ -390,7 +371,6 @@ static bool post_update(struct columba_store *store, const struct post *post,
         is_sealed == post->is_sealed) {
         return false;
     }
-    words_change(store, post, false);
     database_do(&store->database,
                 "UPDATE message SET row = ?2, countable = ?3, id = ?4, gone_ms = ?5,"
                 " is_sealed = ?6, version = version + 1, sender = ?7, is_undecided = ?8,"
@@ -411,10 +391,7 @@ static bool post_update(struct columba_store *store, const struct post *post,
         wanted_settle(&store->database, now.number, row);
     }
     conversation_heard(store, &post->conversation, secrecy_of(row, is_sealed));
-    if (row->is_deleted || row->edit_number > 0) {
-        words_are_old(store);
-    }
-    words_change(store, &now, true);
+    words_update(store, &now);
     return true;
 }
 
@@ -583,8 +560,6 @@ void post_remove(struct columba_store *store, const struct post *post)
         post->state == COLUMBA_MESSAGE_FAILED) {
         cache_cancel_deferred(&store->database, post->number);
     }
-    words_change(store, post, false);
-    words_are_old(store);
     database_do(&store->database, "DELETE FROM message WHERE number = ?1",
                 VALUES(of_number(post->number)));
     database_do(&store->database, "DELETE FROM change WHERE post = ?1",

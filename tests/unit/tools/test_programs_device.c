@@ -218,7 +218,8 @@ static void a_damaged_file_is_not_taken_for_an_empty_one(void **state)
     (void)state;
     ended(command("archive key alice -d a --store store"), 2, "it has no archive");
     ended(command("search alice word --store store --format json"), 0, "`messages`:[]");
-    sql_run("store", "UPDATE word_data SET block = x'ffffffffffff'");
+    sql_run("store", "INSERT INTO search_part VALUES (1, 1);"
+                     "INSERT INTO search_term VALUES (1, 'word', x'ffffffffffff')");
     ended(command("search alice word --store store --format json"), 2, "`text`:`searching: ");
     sql_run("store", "PRAGMA writable_schema = 1; UPDATE sqlite_schema SET rootpage = 1 + (SELECT "
                      "rootpage FROM sqlite_schema WHERE name = 'message') WHERE name = 'change'; "

@@ -658,6 +658,7 @@ static inline int world_end(void **state)
 int test_store_timed_news(void);
 int test_store_timed_calls(void);
 int test_store_timed_chat(void);
+int test_store_timed_costs(void);
 int test_store_timed_lists(void);
 int test_store_timed_limits(void);
 int test_store_timed_secrets(void);

@@ -345,7 +345,9 @@ static void values_that_no_store_writes_are_harmless(void **state)
         "UPDATE conversation SET unread = -5, draft = x'00ff', seen = 'z', delivered = ''",
         "UPDATE span SET low = 7, high = x''",
         "UPDATE owner SET cursor = zeroblob(100000)",
-        "UPDATE owner SET cursor = 'x', old_words = -7",
+        "UPDATE owner SET cursor = 'x'",
+        "UPDATE search_part SET last = -7",
+        "UPDATE search_text SET text = x'22ff00'",
     };
     for (size_t i = 0; i < sizeof(damages) / sizeof(damages[0]); i++) {
         uint64_t number;

@@ -444,7 +444,7 @@ int main(void)
     failed += test_store_timed_client();
     failed += test_store_timed_meanwhile();
     failed += test_store_timed_order();
-    failed += test_store_timed_transfers();
+    failed += test_store_timed_transfers() + test_store_timed_costs();
     return failed + test_store_timed_news() + test_store_timed_calls() + test_store_timed_lists() +
            test_store_timed_disk() + test_store_timed_archive() + test_store_timed_recovery();
 }

@@ -157,6 +157,10 @@ static void a_file_of_format_12_keeps_its_state_until_the_inbox_corrects_it(void
     file_do("DROP TRIGGER wanted_gone; DROP TABLE wanted; DROP TABLE approval;"
             "DROP TABLE bundle; DROP TABLE choice; ALTER TABLE conversation DROP COLUMN allowing;"
             "DROP TABLE snapshot; ALTER TABLE archive DROP COLUMN needs_hidings;"
+            "CREATE VIRTUAL TABLE word USING fts5 (text, prefix = '2 3', columnsize = 0,"
+            " tokenize = 'ascii'); INSERT INTO word (rowid, text) SELECT * FROM search_text;"
+            "DROP TRIGGER search_message_left; DROP TABLE search_text; DROP TABLE search_part;"
+            "DROP TABLE search_term; ALTER TABLE owner ADD old_words INTEGER NOT NULL DEFAULT 0;"
             "ALTER TABLE message DROP COLUMN is_owed;"
             "ALTER TABLE conversation DROP COLUMN recreation;"
             "ALTER TABLE conversation DROP COLUMN awaits_title;"
@@ -175,6 +179,7 @@ static void a_file_of_format_12_keeps_its_state_until_the_inbox_corrects_it(void
     world.held_type = MESSAGE_INBOX_READ;
     device_opens();
     SHOWS("hello< ");
+    assert_int_equal(found("hello"), 1);
     assert_true(garden()->has_left);
     arrive();
     assert_false(garden()->has_left);

@@ -4,26 +4,39 @@
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include <cmocka.h>
 
-#include "client/store/internal.h"
+#include "base/random.h"
+#include "client/store/lists/search_index.h"
 #include "client/store/lists/words.h"
+#include "client/store/schema.h"
 
+static struct database file;
+
+static void numbers_find(struct slice query, sqlite3_str *numbers)
+{
+    char *words = words_query(query);
+    sqlite3_str_appendall(numbers, ",");
+    search_index_find(&file, words, numbers);
+    assert_string_equal(file.text, "");
+    free(words);
+}
+
+/* With the terms of its part, and without. */
 static bool finds(struct slice query, struct slice text)
 {
-    struct database index;
-    assert_true(database_open(&index, ":memory:", false, NULL));
-    database_do_once(&index, WORDS_TABLE);
-    post_words_put(&index, 1, text);
-    char *words = words_query(query);
-    const bool is_found =
-        words[0] != '\0' &&
-        database_row(&index, database_ask(&index, "SELECT 1 FROM word WHERE word MATCH ?1",
-                                          VALUES(of_text(words))));
-    assert_string_equal(index.text, "");
-    database_close(&index);
-    free(words);
+    sqlite3_str *numbers = sqlite3_str_new(NULL);
+    search_index_put(&file, 1, text);
+    numbers_find(query, numbers);
+    database_do_once(&file, "REPLACE INTO search_part VALUES (1, 0)");
+    search_index_rebuild(&file);
+    numbers_find(query, numbers);
+    search_index_put(&file, 1, slice_of_text(""));
+    const bool is_found = strcmp(sqlite3_str_value(numbers), ",1,,1,") == 0;
+    assert_true(is_found || strcmp(sqlite3_str_value(numbers), ",,") == 0);
+    sqlite3_free(sqlite3_str_finish(numbers));
     return is_found;
 }
 
@@ -125,6 +138,82 @@ static void any_bytes_are_a_query(void **state)
     }
 }
 
+#define MODEL_TEXTS 400U
+#define MODEL_WORDS 600U
+
+static void query_check(char *const *texts, unsigned word)
+{
+    char query[16];
+    char spaced[16];
+    sqlite3_str *numbers = sqlite3_str_new(NULL);
+    snprintf(query, sizeof(query), "w%u ", word);
+    snprintf(spaced, sizeof(spaced), " w%u ", word);
+    numbers_find(slice_of_text(query), numbers);
+    for (unsigned number = 1; number < MODEL_TEXTS; number++) {
+        char listed[16];
+        snprintf(listed, sizeof(listed), ",%u,", number);
+        const char *first = strstr(sqlite3_str_value(numbers), listed);
+        assert_int_equal(first != NULL,
+                         texts[number] != NULL && strstr(texts[number], spaced) != NULL);
+        assert_true(first == NULL || strstr(first + 1, listed) == NULL);
+    }
+    sqlite3_free(sqlite3_str_finish(numbers));
+}
+
+/* Long texts make many parts, which edits then split, and the removal of runs empties. */
+static void searches_are_right_whenever_parts_are_built(void **state)
+{
+    (void)state;
+    char *texts[MODEL_TEXTS] = {NULL};
+    struct random random;
+    random_init(&random, 1);
+    for (unsigned step = 0; step < 1500; step++) {
+        const unsigned first = 1 + (unsigned)(random_next(&random) % (MODEL_TEXTS - 1));
+        const bool removes = step % 50 == 49;
+        for (unsigned number = first; number < MODEL_TEXTS && number < first + (removes ? 60 : 1);
+             number++) {
+            sqlite3_str *text = sqlite3_str_new(NULL);
+            for (uint64_t left = removes ? 0 : random_next(&random) % MODEL_WORDS; left > 0;
+                 left--) {
+                sqlite3_str_appendf(text, " w%u ",
+                                    (unsigned)(random_next(&random) % (4 * MODEL_WORDS)));
+            }
+            sqlite3_free(texts[number]);
+            texts[number] = sqlite3_str_finish(text);
+            search_index_put(&file, number,
+                             slice_of_text(texts[number] != NULL ? texts[number] : ""));
+        }
+        while (step % 25 == 0 && !search_index_extend(&file) && search_index_has_gap(&file)) {
+            search_index_rebuild(&file);
+        }
+        query_check(texts, (unsigned)(random_next(&random) % (4 * MODEL_WORDS)));
+    }
+    for (unsigned number = 1; number < MODEL_TEXTS; number++) {
+        search_index_put(&file, number, slice_of_text(""));
+        sqlite3_free(texts[number]);
+    }
+    assert_int_equal(database_number(&file, "SELECT count(*) FROM search_term"), 0);
+    while (search_index_has_gap(&file)) {
+        search_index_rebuild(&file);
+    }
+    assert_int_equal(database_number(&file, "SELECT count(*) FROM search_part"), 1);
+    assert_string_equal(file.text, "");
+}
+
+static int file_open(void **state)
+{
+    (void)state;
+    struct schema_owner owner = {.user = "alice", .device = "phone"};
+    return !database_open(&file, ":memory:", false, NULL) || !schema_open(&file, false, &owner);
+}
+
+static int file_close(void **state)
+{
+    (void)state;
+    database_close(&file);
+    return 0;
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -132,6 +221,7 @@ int main(void)
         cmocka_unit_test(other_words_are_not_found),
         cmocka_unit_test(ascii_is_folded_like_any_other_text),
         cmocka_unit_test(any_bytes_are_a_query),
+        cmocka_unit_test(searches_are_right_whenever_parts_are_built),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, file_open, file_close);
 }
