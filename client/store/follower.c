@@ -70,7 +70,7 @@ static void unread_doubt(struct columba_store *store, const struct columba_sessi
     struct id conversation = id_in(&event->conversation), message = id_in(&event->message.id);
     if (store->follower.is_complete &&
         conversation_is_counted_at(&store->database, &conversation, &message)) {
-        inbox_read_one(store, event->name);
+        inbox_read_one(store, &conversation);
     }
 }
 
@@ -96,9 +96,7 @@ static void gap_keep(struct columba_store *store)
     titles_forget(store);
     lists_doubt(store);
     reconcile_note_gap(store);
-    if (store->follower.is_complete) {
-        inbox_read_one(store, "");
-    }
+    inbox_read_all(store);
 }
 
 /* An admin deletes other members' messages, so who deleted it does not say who had sent it. */
@@ -178,7 +176,7 @@ static void message_keep(struct columba_store *store, const struct columba_futur
     }
     if (event->type == COLUMBA_SESSION_MESSAGE && !event->is_own && store->follower.is_complete &&
         !conversation_is_listed(&store->database, &conversation)) {
-        inbox_read_one(store, event->name);
+        inbox_read_one(store, &conversation);
     }
 }
 
@@ -195,6 +193,7 @@ static void event_keep(struct columba_store *store, const struct columba_future 
         return;
     case COLUMBA_SESSION_UNFOLLOWED: /* of some channels nothing is told: they are read anew */
         history_doubt(store, NULL);
+        inbox_read_all(store);
         store->follower.doubt_due_ms = library_now(store->client) + DOUBT_MS;
         return;
     case COLUMBA_SESSION_ONLINE:
@@ -215,6 +214,7 @@ static void event_keep(struct columba_store *store, const struct columba_future 
         break;
     }
     conversation_tell(database, &conversation, event->name);
+    inbox_read_later(store, &conversation);
     if (event->membership != NULL) {
         story_keep(store, event);
     }
@@ -229,7 +229,7 @@ static void event_keep(struct columba_store *store, const struct columba_future 
         unread_doubt(store, event);
         break;
     case COLUMBA_SESSION_CHOSEN:
-        inbox_read_one(store, event->name);
+        inbox_read_one(store, &conversation);
         break;
     case COLUMBA_SESSION_HIDDEN:
         races_lose_history(&store->races, &conversation);
@@ -255,7 +255,7 @@ static void event_keep(struct columba_store *store, const struct columba_future 
         title_forget(store, &conversation);
         history_doubt(store, &conversation);
         if (event->type == COLUMBA_SESSION_JOINED && store->follower.is_complete) {
-            inbox_read_one(store, event->name);
+            inbox_read_one(store, &conversation);
         }
         break;
     case COLUMBA_SESSION_CHANNEL: /* what was sent before is in a log of its own */
@@ -373,8 +373,8 @@ static void page_came(struct columba_future *future, void *user)
         store_changed(store);
     }
     cursor_remember(follower, slice_of(page->cursor, page->cursor_bytes));
-    if (page->is_complete && !follower->is_complete) {
-        inbox_read(store);
+    const bool has_caught_up = page->is_complete && !follower->is_complete;
+    if (has_caught_up) {
         resender_note_mail(store);
     }
     if (page->count > 0) {
@@ -383,6 +383,9 @@ static void page_came(struct columba_future *future, void *user)
     bool begins_anew = is_outdated(follower, page);
     follower->is_complete = page->is_complete;
     columba_future_destroy(future);
+    if (has_caught_up) {
+        inbox_catch_up(store);
+    }
     undecided_wake(store);
     reconcile_wake(store);
     resender_resume(store);

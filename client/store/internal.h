@@ -180,10 +180,12 @@ struct titles {
 struct inbox {
     struct retry retry;
     struct columba_future *reading;
-    bool is_old; /* it is to be read from the first page on */
+    enum inbox_scope { INBOX_NOTHING, INBOX_ONE, INBOX_NEWEST, INBOX_ALL } scope; /* of `reading` */
+    struct id one;
+    bool is_old;        /* it is to be read from the first page on */
+    bool has_caught_up; /* the session has, since the last reading began */
     bool has_cursor;
     struct columba_inbox_cursor cursor;
-    char one[COLUMBA_NAME_MAX_BYTES + 1]; /* a conversation that is to be read; "": none */
     struct race race;
 };
 
@@ -363,10 +365,13 @@ void choices_end(struct columba_store *store);
 void choices_wake(struct columba_store *store, bool is_draft);
 void inbox_begin(struct columba_store *store);
 void inbox_end(struct columba_store *store);
-/* From the first page on. */
-void inbox_read(struct columba_store *store);
-/* Of this conversation only; "": of all. */
-void inbox_read_one(struct columba_store *store, const char *name);
+/* The session has caught up. */
+void inbox_catch_up(struct columba_store *store);
+/* These three run inside a transaction. No reading begins while the session is catching up. */
+void inbox_read_all(struct columba_store *store);
+void inbox_read_one(struct columba_store *store, const struct id *conversation);
+/* With the next inbox_catch_up. */
+void inbox_read_later(struct columba_store *store, const struct id *conversation);
 
 /* ---- undecided.c ---- */
 

@@ -231,6 +231,10 @@ static const char *const migrations[] = {
            " PRIMARY KEY (conversation, value)) WITHOUT ROWID;"
            "CREATE TABLE bundle (number INTEGER PRIMARY KEY, part INTEGER NOT NULL DEFAULT 0,"
            " until_ms INTEGER NOT NULL);"
+           /* lists/inbox.c. `listed_ms`: when it last read all entries; 0: that is due. */
+           "ALTER TABLE owner ADD COLUMN listed_ms INTEGER NOT NULL DEFAULT 0;"
+           "ALTER TABLE conversation ADD COLUMN staleness INTEGER NOT NULL DEFAULT 0;"
+           "CREATE INDEX conversation_stale ON conversation (number) WHERE staleness > 1;"
            /* lists/search_index.h. An offset is the part's `last` minus a text's number. */
            "CREATE TABLE search_text (number INTEGER PRIMARY KEY, text TEXT NOT NULL);"
            "INSERT INTO search_text SELECT id, c0 FROM word_content;"

@@ -37,6 +37,7 @@ static void choice_taken(struct columba_future *future, void *user)
     database_do(&store->database,
                 "UPDATE conversation SET chosen = 0 WHERE id = ?1 AND choice = ?2",
                 VALUES(of_id(&choices->conversation), of_number(choices->choice)));
+    inbox_read_later(store, &choices->conversation); /* no event follows a refusal */
     if (database_end(&store->database) != COLUMBA_OK) {
         store_file_trouble(store);
         retry_later(&choices->retry);

@@ -94,7 +94,7 @@ static void batch_finish(struct reconcile *reconcile)
                     VALUES(of_id(&comparison->conversation), next));
     }
     if (comparison->has_removed) { /* the nodes' count of unread ones may lack them already */
-        inbox_read_one(store, comparison->name);
+        inbox_read_one(store, &comparison->conversation);
     }
     if (database_end(&store->database) != COLUMBA_OK) {
         retry_later(&reconcile->retry);

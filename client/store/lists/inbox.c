@@ -1,23 +1,54 @@
 #include <stdio.h>
 
+#include "base/assert.h"
 #include "base/hlc.h"
 #include "client/store/chat/chat.h"
 #include "client/store/internal.h"
 
 /*
- * The user's conversations as the nodes list them, with what is unread. They are read when a
- * session has begun and everything that was missed has come; from then on the file counts by
- * itself: up to `last` as the nodes said, what came later from the messages. A conversation for
- * which the user has chosen something on another device is read again by itself, and so is a new
- * one: only its row says whether it is a message request.
+ * The user's conversations as the nodes list them, with what is unread. The file counts by itself:
+ * up to `last` as the nodes said, what came later from the messages.
+ *
+ * A conversation's entry is read again at once where only the nodes know: if it is new, or the user
+ * has chosen something on another device. Each time the session has caught up, the store reads the
+ * newest entries, and those that may have changed since the last time.
+ *
+ * It reads all entries for a new file, after a gap, and if too many have changed. An import sends
+ * no events, so it also does when one of the newest is unknown, and once a day.
  */
 
 #define PAGE_ROWS 500u
+#define NEWEST_ROWS 20U
+#define CHECK_MS (24U * 3600U * 1000U)
+/* Single entries take a round trip each. All are read in place of more than this many, plus one in
+ * twenty. */
+#define SINGLES_MIN 8U
 /* A device can get an event from one replica before a quorum has it. Fan-out and its failover take
  * seconds, so after this long every page has it. */
 #define FANOUT_MAX_MS (10u * 60u * 1000u)
 
+/* The column `staleness`. It is written with the event that causes it, so a restart loses none. */
+enum staleness {
+    STALE_LATER = 1, /* to be read once the session has next caught up */
+    STALE_NOW = 2,   /* to be read by a request that has yet to be made */
+    STALE_ASKED = 4, /* the request in flight, or any later one, will do */
+};
+
 static void inbox_go(struct inbox *inbox);
+
+static void staleness_change(struct database *database, const struct id *conversation,
+                             unsigned added, unsigned removed)
+{
+    database_do(database, "UPDATE conversation SET staleness = staleness & ~?3 | ?2 WHERE id = ?1",
+                VALUES(of_id(conversation), of_number(added), of_number(removed)));
+}
+
+/* All entries are to be read, also after a restart. */
+static void listing_forget(struct columba_store *store)
+{
+    store->inbox.is_old = true;
+    database_do(&store->database, "UPDATE owner SET listed_ms = 0", NO_VALUES);
+}
 
 /* What the user has chosen here, and the nodes do not know yet, stays. Nor do they write
  * drafts into an encrypted conversation, or over one that was too long for them. */
@@ -79,6 +110,7 @@ static void entry_keep(struct columba_store *store, const struct columba_inbox_e
     struct id conversation = id_in(&entry->conversation);
     struct id last = id_in(&entry->last), marker = id_in(&entry->marker);
     conversation_know(database, &conversation, entry->name);
+    staleness_change(database, &conversation, 0, STALE_ASKED);
     /* A marker that the nodes do not know yet is further than theirs: the messages tell then. */
     database_do(database,
                 "UPDATE conversation SET last = ?2, marker = max(marker, ?3),"
@@ -98,7 +130,7 @@ static void entry_keep(struct columba_store *store, const struct columba_inbox_e
     /* The file has no better count than the page's, until the entry has been read again. */
     if (has_old_settings ||
         is_overtaken(store, RACE_UNREAD, &conversation, call_id_beside(marker, 1), last)) {
-        inbox_read_one(store, entry->name);
+        inbox_read_one(store, &conversation);
     }
     if (entry->cleared_up_to != NULL) {
         const struct id up_to = id_in(entry->cleared_up_to);
@@ -106,15 +138,41 @@ static void entry_keep(struct columba_store *store, const struct columba_inbox_e
     }
 }
 
+static bool is_unknown(struct database *database, const struct columba_inbox_entry *entry)
+{
+    const struct id conversation = id_in(&entry->conversation);
+    sqlite3_stmt *found =
+        database_ask(database, "SELECT 1 FROM conversation WHERE id = ?1 AND last != x''",
+                     VALUES(of_id(&conversation)));
+    const bool is_found = database_row(database, found);
+    database_enough(found);
+    return !is_found;
+}
+
 static enum columba_error page_keep(struct columba_store *store,
                                     const struct columba_future *future)
 {
+    struct inbox *inbox = &store->inbox;
+    struct database *database = &store->database;
     const struct columba_inbox_page *page = columba_future_inbox(future);
-    database_begin(&store->database, DATABASE_WRITE);
+    database_begin(database, DATABASE_WRITE);
+    if (inbox->scope == INBOX_ONE) { /* the nodes may have no entry */
+        staleness_change(database, &inbox->one, 0, STALE_ASKED);
+    }
     for (size_t i = 0; i < page->count; i++) {
+        if (inbox->scope == INBOX_NEWEST && page->more && is_unknown(database, &page->entries[i])) {
+            listing_forget(store);
+        }
         entry_keep(store, &page->entries[i], inbox_left_version(future, i));
     }
-    return database_end(&store->database);
+    if (inbox->scope != INBOX_ONE && !page->more && !inbox->is_old) {
+        database_do(database,
+                    "UPDATE conversation SET staleness = staleness & ~4 WHERE staleness > 1",
+                    NO_VALUES);
+        database_do(database, "UPDATE owner SET listed_ms = ?1",
+                    VALUES(of_number(client_unix_ms(store->client->core))));
+    }
+    return database_end(database);
 }
 
 /* Senders take up all the work that is due. */
@@ -129,6 +187,14 @@ static void clearings_check(struct columba_store *store, const struct columba_in
     }
 }
 
+/* What the request was for stays to be read. */
+static void request_failed(struct inbox *inbox)
+{
+    inbox->is_old |= inbox->scope == INBOX_ALL;
+    inbox->has_caught_up |= inbox->scope == INBOX_NEWEST;
+    retry_later(&inbox->retry);
+}
+
 static void page_came(struct columba_future *future, void *user)
 {
     struct inbox *inbox = user;
@@ -137,8 +203,10 @@ static void page_came(struct columba_future *future, void *user)
     bool is_gone = future->client == NULL;
     bool is_kept = page != NULL && !inbox->race.is_lost && page_keep(store, future) == COLUMBA_OK;
     inbox->reading = NULL;
+    /* The request for one entry may be at fault, by the name that the file has. */
+    inbox->is_old |= page == NULL && !is_gone && !failure_passes(&future->error);
     if (is_kept) {
-        inbox->has_cursor = page->more;
+        inbox->has_cursor = inbox->scope == INBOX_ALL && page->more;
         inbox->cursor = page->next;
         clearings_check(store, page);
     }
@@ -147,8 +215,7 @@ static void page_came(struct columba_future *future, void *user)
         return;
     }
     if (!is_kept) {
-        inbox->is_old = true;
-        retry_later(&inbox->retry);
+        request_failed(inbox);
         return;
     }
     inbox->retry.failures = 0;
@@ -157,31 +224,95 @@ static void page_came(struct columba_future *future, void *user)
     inbox_go(inbox);
 }
 
+/* No event reports anything of an unfollowed channel, or that the last unread message has expired.
+ * An id begins with its time. */
+static void catch_up_note(struct columba_store *store)
+{
+    struct database *database = &store->database;
+    const uint64_t listed_ms = database_number(database, "SELECT listed_ms FROM owner");
+    const uint64_t now_ms = client_unix_ms(store->client->core);
+    store->inbox.is_old |= listed_ms == 0 || now_ms - listed_ms > CHECK_MS;
+    database_do(database,
+                "UPDATE conversation SET staleness = 2 WHERE staleness & 1 OR is_channel"
+                " OR unread AND retention_s AND hex(last) BETWEEN"
+                " printf('%012X', ?1 - retention_s * 1000)"
+                " AND printf('%012X', ?2 - retention_s * 1000)",
+                VALUES(of_number(listed_ms), of_number(now_ms)));
+}
+
+/* The stale conversation with the latest activity. */
+static enum inbox_scope stale_choose(struct inbox *inbox, char out_name[COLUMBA_NAME_MAX_BYTES + 1])
+{
+    struct database *database = &inbox->retry.store->database;
+    enum inbox_scope scope = INBOX_NOTHING;
+    sqlite3_stmt *stale = database_ask(
+        database,
+        "SELECT id, name, max(activity), count(*) > ?1 + (SELECT count(*) / 20 FROM conversation)"
+        " FROM conversation WHERE staleness > 1",
+        VALUES(of_number(SINGLES_MIN)));
+    if (database_row(database, stale) && sqlite3_column_type(stale, 0) != SQLITE_NULL) {
+        const struct slice name = column_bytes(stale, 1);
+        inbox->one = column_id(stale, 0);
+        snprintf(out_name, COLUMBA_NAME_MAX_BYTES + 1, "%.*s", (int)name.size,
+                 (const char *)name.data);
+        const bool is_usable = name.size > 0 && !id_is_zero(&inbox->one);
+        scope = is_usable && column_number(stale, 3) == 0 ? INBOX_ONE : INBOX_ALL;
+    }
+    database_enough(stale);
+    return scope;
+}
+
+/* Sets `scope`, and with INBOX_ONE the name. False: the file fails. */
+static bool reading_begin(struct inbox *inbox, char out_name[COLUMBA_NAME_MAX_BYTES + 1])
+{
+    struct columba_store *store = inbox->retry.store;
+    struct database *database = &store->database;
+    database_begin(database, DATABASE_WRITE);
+    if (inbox->has_caught_up) {
+        catch_up_note(store);
+    }
+    database_do(database,
+                "UPDATE conversation SET staleness = staleness & 1 | 4 WHERE staleness > 1",
+                NO_VALUES);
+    inbox->scope = inbox->is_old          ? INBOX_ALL
+                   : inbox->has_caught_up ? INBOX_NEWEST
+                                          : stale_choose(inbox, out_name);
+    if (inbox->scope == INBOX_ALL) {
+        listing_forget(store);
+    }
+    if (database_end(database) != COLUMBA_OK) {
+        return false;
+    }
+    inbox->is_old = inbox->has_caught_up = inbox->has_cursor = false;
+    return true;
+}
+
 /* The next page; else what is to be read anew. */
 static void inbox_go(struct inbox *inbox)
 {
     struct columba_store *store = inbox->retry.store;
-    struct columba_inbox_read read = {.user = store->user, .limit = PAGE_ROWS};
-    bool is_one = false;
-    if (inbox->is_old) {
-        inbox->has_cursor = false;
-    } else if (inbox->has_cursor) {
-        read.cursor = &inbox->cursor;
-    } else if (inbox->one[0] != '\0') {
-        read.conversation = inbox->one;
-        is_one = true;
-    } else {
+    char name[COLUMBA_NAME_MAX_BYTES + 1] = "";
+    const bool begins = inbox->is_old || !inbox->has_cursor;
+    if (begins && !store->follower.is_complete) {
+        return; /* until inbox_catch_up, as the events to come would make it stale again */
+    }
+    if (begins && !reading_begin(inbox, name)) {
+        retry_later(&inbox->retry);
         return;
     }
-    inbox->is_old = false;
+    if (inbox->scope == INBOX_NOTHING) {
+        return;
+    }
+    COLUMBA_ASSERT(inbox->scope == INBOX_ALL || !inbox->has_cursor);
+    const struct columba_inbox_read read = {
+        .user = store->user,
+        .cursor = inbox->has_cursor ? &inbox->cursor : NULL,
+        .limit = inbox->scope == INBOX_NEWEST ? NEWEST_ROWS : PAGE_ROWS,
+        .conversation = inbox->scope == INBOX_ONE ? name : NULL};
     race_begin(&inbox->race, &store->races, NULL);
     inbox->reading = columba_inbox(store->client, &read, NULL);
-    if (is_one) {
-        inbox->one[0] = '\0';
-    }
     if (inbox->reading == NULL) {
-        inbox->is_old = true;
-        retry_later(&inbox->retry);
+        request_failed(inbox);
         return;
     }
     columba_future_set_callback(inbox->reading, page_came, inbox);
@@ -200,24 +331,35 @@ void inbox_begin(struct columba_store *store)
     retry_init(&store->inbox.retry, store, inbox_again);
 }
 
-void inbox_read(struct columba_store *store)
+void inbox_catch_up(struct columba_store *store)
 {
-    store->inbox.is_old = true;
-    if (store->inbox.reading == NULL) {
-        inbox_go(&store->inbox);
-    }
+    store->inbox.has_caught_up = true;
+    inbox_again(&store->inbox.retry);
 }
 
 /* Soon, for it is called while the file is written. */
-void inbox_read_one(struct columba_store *store, const char *name)
+static void inbox_wake(struct columba_store *store)
 {
-    struct inbox *inbox = &store->inbox;
-    bool has_other = inbox->one[0] != '\0' && strcmp(inbox->one, name) != 0;
-    inbox->is_old = inbox->is_old || has_other || name[0] == '\0';
-    snprintf(inbox->one, sizeof(inbox->one), "%s", name);
-    if (inbox->reading == NULL) {
-        alarm_set(store->client, &inbox->retry.alarm, 0);
+    if (store->inbox.reading == NULL) {
+        alarm_set(store->client, &store->inbox.retry.alarm, 0);
     }
+}
+
+void inbox_read_all(struct columba_store *store)
+{
+    listing_forget(store);
+    inbox_wake(store);
+}
+
+void inbox_read_later(struct columba_store *store, const struct id *conversation)
+{
+    staleness_change(&store->database, conversation, STALE_LATER, 0);
+}
+
+void inbox_read_one(struct columba_store *store, const struct id *conversation)
+{
+    staleness_change(&store->database, conversation, STALE_NOW, 0);
+    inbox_wake(store);
 }
 
 void inbox_end(struct columba_store *store)

@@ -161,6 +161,8 @@ static void a_file_of_format_12_keeps_its_state_until_the_inbox_corrects_it(void
             " tokenize = 'ascii'); INSERT INTO word (rowid, text) SELECT * FROM search_text;"
             "DROP TRIGGER search_message_left; DROP TABLE search_text; DROP TABLE search_part;"
             "DROP TABLE search_term; ALTER TABLE owner ADD old_words INTEGER NOT NULL DEFAULT 0;"
+            "DROP INDEX conversation_stale; ALTER TABLE conversation DROP COLUMN staleness;"
+            "ALTER TABLE owner DROP COLUMN listed_ms;"
             "ALTER TABLE message DROP COLUMN is_owed;"
             "ALTER TABLE conversation DROP COLUMN recreation;"
             "ALTER TABLE conversation DROP COLUMN awaits_title;"
