@@ -93,8 +93,9 @@ static const char *const tables[] = {
 
 /* One entry for each format; docs/reference/formats.md names the newest. */
 static const char *const migrations[] = {
-    /* Words are folded by words.c. `unindexed`: messages that have still to enter the index. */
-    [8] = "DROP TABLE IF EXISTS word; CREATE VIRTUAL TABLE word USING fts5 (text);"
+    /* `word_content` is all that migration 14 reads of FTS5's index. `unindexed`: messages that
+     * have still to enter the index. */
+    [8] = "DROP TABLE IF EXISTS word; CREATE TABLE word_content (id, c0);"
           "CREATE TABLE unindexed (number INTEGER PRIMARY KEY);"
           "INSERT INTO unindexed SELECT number FROM message, owner WHERE is_searchable",
     /* `incoming`: 1 once the session has delivered another user's message, 2 once the application
@@ -238,7 +239,11 @@ static const char *const migrations[] = {
            /* lists/search_index.h. An offset is the part's `last` minus a text's number. */
            "CREATE TABLE search_text (number INTEGER PRIMARY KEY, text TEXT NOT NULL);"
            "INSERT INTO search_text SELECT id, c0 FROM word_content;"
-           "DROP TABLE word; ALTER TABLE owner DROP COLUMN old_words;"
+           /* Dropping `word` would need FTS5, which the module for browsers leaves out. */
+           "PRAGMA writable_schema = ON; DELETE FROM sqlite_schema WHERE name = 'word';"
+           "PRAGMA writable_schema = RESET; DROP TABLE word_content;"
+           "DROP TABLE IF EXISTS word_data; DROP TABLE IF EXISTS word_idx;"
+           "DROP TABLE IF EXISTS word_config; ALTER TABLE owner DROP COLUMN old_words;"
            "CREATE TABLE search_part (last INTEGER PRIMARY KEY, is_indexed INTEGER NOT NULL);"
            "INSERT INTO search_part VALUES (0x7fffffffffffffff, 0);"
            "CREATE TABLE search_term (part INTEGER NOT NULL, term TEXT NOT NULL,"

@@ -182,6 +182,7 @@ static void a_file_of_format_12_keeps_its_state_until_the_inbox_corrects_it(void
     device_opens();
     SHOWS("hello< ");
     assert_int_equal(found("hello"), 1);
+    file_do("CREATE TABLE word (x); CREATE TABLE word_data (x)"); /* the old index is gone */
     assert_true(garden()->has_left);
     arrive();
     assert_false(garden()->has_left);
