@@ -54,7 +54,7 @@
  * is opened again; also one that has failed. One that is SENDING then is no longer shown, and
  * leaves when the nodes have answered.
  *
- * Texts that were deleted are overwritten, in the index for the search within a minute. An edit
+ * Texts that were deleted are overwritten, and so are their words in the search index. An edit
  * takes a text out of the index, but the message keeps the one that it was sent with beside the
  * newest, until it is deleted or its lifetime is over: who wants a text gone deletes it.
  *
