@@ -180,10 +180,12 @@ struct titles {
 struct inbox {
     struct retry retry;
     struct columba_future *reading;
-    bool is_old; /* it is to be read from the first page on */
+    enum inbox_scope { INBOX_NOTHING, INBOX_ONE, INBOX_NEWEST, INBOX_ALL } scope; /* of `reading` */
+    struct id one;
+    bool is_old;        /* it is to be read from the first page on */
+    bool has_caught_up; /* the session has, since the last reading began */
     bool has_cursor;
     struct columba_inbox_cursor cursor;
-    char one[COLUMBA_NAME_MAX_BYTES + 1]; /* a conversation that is to be read; "": none */
     struct race race;
 };
 
@@ -203,8 +205,7 @@ struct typing {
 struct trim {
     struct alarm alarm;
     uint64_t bounded_ms; /* monotonic, of the last look at the bounds; 0: there is more to do */
-    uint64_t merged_ms;  /* … and of the last merge of the words */
-    uint64_t merging;    /* texts whose words are being taken out now */
+    uint64_t rebuilt_ms; /* … and when the index for the search last lost its last gap */
     uint64_t hidden_ms;  /* by the nodes' clock: lists were told of lifetimes that end up to here */
     /* As the application says; 0: no bound. */
     uint32_t keep_messages;
@@ -364,10 +365,13 @@ void choices_end(struct columba_store *store);
 void choices_wake(struct columba_store *store, bool is_draft);
 void inbox_begin(struct columba_store *store);
 void inbox_end(struct columba_store *store);
-/* From the first page on. */
-void inbox_read(struct columba_store *store);
-/* Of this conversation only; "": of all. */
-void inbox_read_one(struct columba_store *store, const char *name);
+/* The session has caught up. */
+void inbox_catch_up(struct columba_store *store);
+/* These three run inside a transaction. No reading begins while the session is catching up. */
+void inbox_read_all(struct columba_store *store);
+void inbox_read_one(struct columba_store *store, const struct id *conversation);
+/* With the next inbox_catch_up. */
+void inbox_read_later(struct columba_store *store, const struct id *conversation);
 
 /* ---- undecided.c ---- */
 
@@ -505,7 +509,6 @@ bool post_row(struct columba_store *store, const struct post *post, struct arena
 bool post_is_over(const struct columba_store *store, const struct post *post);
 /* Gives the index the messages that it lacks: after a migration, or for want of a key. */
 void posts_index(struct columba_store *store);
-void post_words_put(struct database *database, uint64_t number, struct slice text);
 /* By number, into the scratch memory. */
 bool post_of_number(struct columba_store *store, uint64_t number, struct post *out_post);
 /* The same, by id. */
@@ -599,9 +602,8 @@ void changes_told(struct database *database, uint64_t post);
 /* Those that have not left, or failed. False: there were none. */
 bool changes_cancel(struct database *database, uint64_t post);
 bool changes_retry(struct database *database, uint64_t post);
-/* Messages whose text, as the user has changed it, has the words: their numbers as a JSON array.
- * The caller's, to free; NULL: it has failed. */
-char *changes_find(struct columba_store *store, const char *words);
+/* As search_index_find, for the texts that the user has edited. */
+void changes_find(struct database *database, const char *query, sqlite3_str *numbers);
 /* False: no memory. */
 bool changes_show(struct columba_store *store, struct columba_future *page,
                   struct columba_stored_message *out);
