@@ -28,7 +28,7 @@
 
 /* Reads of one request. */
 #define LOOKS_MAX 8u
-constexpr uint32_t LOOK_GROWTH = 8;
+constexpr uint32_t LOOK_GROWTH = 16;
 
 struct wide_reading {
     struct message_wide_read asked;          /* its slices lie in the operation's arena … */

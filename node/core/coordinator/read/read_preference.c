@@ -15,6 +15,13 @@ static bool reads_are_sticky(const struct core *core)
     return used->count >= ROTATION_CONVERSATIONS_MAX || used->count == used->capacity;
 }
 
+/* Only the replicas that a scan has read remember its dead rows. And nothing counts how many
+ * partitions of rows are in use, which are usually many. */
+static bool read_is_sticky(const struct core *core, const struct op *op)
+{
+    return reads_are_sticky(core) || op->read->partition.kind == PARTITION_WIDE;
+}
+
 /* This node's position if it goes first, or -1. A read that crosses the network anyway gains no
  * time from a replica whose caches lack the partition. But a takeover may have the only copy. */
 static int read_own_position(const struct core *core, const struct op *op)
@@ -24,7 +31,7 @@ static int read_own_position(const struct core *core, const struct op *op)
     const int self = partition_position(cluster, &read->partition, cluster->self);
     const int needed = (int)read->plan.needed;
     const bool is_spare = needed > 1 && self >= needed && cluster->topology->datacenter_count == 1;
-    return is_spare && !op->hands_on && reads_are_sticky(core) ? -1 : self;
+    return is_spare && !op->hands_on && read_is_sticky(core, op) ? -1 : self;
 }
 
 /* Lower ranks are asked first. A slow replica is still nearer than another data centre. */
@@ -44,7 +51,7 @@ unsigned read_preference(const struct core *core, const struct op *op, uint8_t *
 {
     const struct partition *partition = &op->read->partition;
     const unsigned replicas = partition->replicas->settled;
-    const unsigned rotation = reads_are_sticky(core) ? 0 : op->index;
+    const unsigned rotation = read_is_sticky(core, op) ? 0 : op->index;
     unsigned ranks[REPLICAS_MAX];
     unsigned count = 0;
     int self = read_own_position(core, op);
