@@ -15,11 +15,10 @@ static bool reads_are_sticky(const struct core *core)
     return used->count >= ROTATION_CONVERSATIONS_MAX || used->count == used->capacity;
 }
 
-/* Only the replicas that a scan has read remember its dead rows. And nothing counts how many
- * partitions of rows are in use, which are usually many. */
+/* Only the replicas that a scan has read remember its dead rows. */
 static bool read_is_sticky(const struct core *core, const struct op *op)
 {
-    return reads_are_sticky(core) || op->read->partition.kind == PARTITION_WIDE;
+    return reads_are_sticky(core) || (op->read->query.flags & READ_SCANS_ROWS) != 0;
 }
 
 /* This node's position if it goes first, or -1. A read that crosses the network anyway gains no
