@@ -222,6 +222,7 @@ static void time_run(struct core *core)
     erase_tick(core);
     thread_backfill_tick(core);
     watch_load_tick(core);
+    name_survey_tick(core);
     cover_sweep_tick(core);
     recounts_tick(core);
     fingerprints_tick(core);
@@ -365,6 +366,7 @@ uint64_t core_next_deadline_ms(const struct core *core)
     due_ms = earlier(due_ms, garbage_next_due_ms(core));
     due_ms = earlier(due_ms, thread_backfill_due_ms(core));
     due_ms = earlier(due_ms, watch_load_due_ms(core));
+    due_ms = earlier(due_ms, name_survey_due_ms(core));
     due_ms = earlier(due_ms, cover_sweep_due_ms(core));
     due_ms = earlier(due_ms, fingerprints_due_ms(core));
     due_ms = earlier(due_ms, erase_next_due_ms(core));

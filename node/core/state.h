@@ -54,6 +54,7 @@
 #include "node/core/task/cleanup/trim.h"
 #include "node/core/task/recounts.h"
 #include "node/core/task/thread_backfill.h"
+#include "node/core/task/name_survey.h"
 #include "node/core/task/watch_load.h"
 
 /* Says how wrong this node's clock is; more is cut. */
@@ -138,6 +139,7 @@ struct core {
     struct erase erase;
     struct thread_backfill thread_backfill;
     struct watch_load watch_load;
+    struct name_survey name_survey;
     struct cover_sweep cover_sweep;
     struct recounts recounts;
     uint64_t digest_keys; /* made so far */

@@ -126,7 +126,9 @@ static void keys_scan(struct core *core, struct op *op)
     if (op->status.error != COLUMBA_OK) {
         keys_fail(core, op, ERR_SHUTTING_DOWN);
     } else if (request->source == KEYS_OF_LOG_END ||
-               (!is_range && request->sequence >= read->log_end)) {
+               (!is_range && request->sequence >= read->log_end) ||
+               (is_range && request->selection == PARTITIONS_UNNAMED &&
+                name_survey_finds_none(core))) {
         keys_finish(core, op, (struct message_keys){0});
     } else if (!effects_read(&core->effects, op_reference(op), &query)) {
         keys_fail(core, op, ERR_NO_MEMORY);

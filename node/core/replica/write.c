@@ -167,6 +167,7 @@ static bool rows_gather(struct core *core, const struct message_write *write, ui
         }
     }
     if (!newest_gather(core, &newest, &key) ||
+        (write->is_import && write->partition_kind == PARTITION_WIDE && !name_survey_void(core)) ||
         (has_messages && !dead_runs_gather(core, &write->partition))) {
         effects_cut(&core->effects, before);
         return false;

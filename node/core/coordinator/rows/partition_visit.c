@@ -189,21 +189,30 @@ static void page_clear(struct core *core, struct op *op, const struct partition_
 
 /* ---- reading ---- */
 
+struct slice partition_first_column(struct slice row)
+{
+    struct row_reader cells;
+    struct cell cell;
+    const bool is_row = row_reader_init(&cells, row);
+    while (is_row && row_reader_next(&cells, &cell)) {
+        if (cell.subkey.size > 0) {
+            return cell.column == COLUMN_WIDE_ELEMENT
+                       ? slice_of(cell.subkey.data + 1, cell.subkey.data[0])
+                       : cell.subkey;
+        }
+    }
+    return slice_of(NULL, 0);
+}
+
 static bool page_is_of_device_keys(struct slice packed)
 {
     struct packed_reader rows;
     struct packed_row row;
-    struct row_reader cells;
-    struct cell cell;
     packed_reader_init(&rows, packed);
-    while (packed_reader_next(&rows, &row) && row_reader_init(&cells, row.row)) {
-        while (row_reader_next(&cells, &cell)) {
-            const bool is_element = cell.column == COLUMN_WIDE_ELEMENT;
-            const struct slice name =
-                is_element ? slice_of(cell.subkey.data + 1, cell.subkey.data[0]) : cell.subkey;
-            if (name.size > 0) {
-                return device_keys_resembles(row.clustering, name);
-            }
+    while (packed_reader_next(&rows, &row)) {
+        const struct slice name = partition_first_column(row.row);
+        if (name.size > 0) {
+            return device_keys_resembles(row.clustering, name);
         }
     }
     return false;

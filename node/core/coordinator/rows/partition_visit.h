@@ -40,5 +40,7 @@ void partition_visit_begin(struct core *core, struct op *walk, struct parts *par
 
 /* Whether it has Columba's own rows, as far as its id tells. */
 bool partition_is_reserved(const struct id *partition);
+/* The name of a WIDE row's first column, live or not, which tells the rest. Empty: it has none. */
+struct slice partition_first_column(struct slice row);
 
 #endif

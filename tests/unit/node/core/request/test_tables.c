@@ -495,11 +495,53 @@ static void names_from_before_the_index_are_listed(void **state)
     assert_int_equal(count(PARTITIONS_OF_OTHER_TABLES, NOTHING, 7).rows, 30);
 }
 
+static void survey_finish(void)
+{
+    for (unsigned i = 0; i < 50; i++) {
+        solo_wait(10);
+    }
+}
+
+static unsigned looked_for_unnamed(unsigned entries)
+{
+    const unsigned before = solo.rows_looked;
+    assert_int_equal(count(PARTITIONS_UNNAMED, NOTHING, 0).entries, entries);
+    return solo.rows_looked - before;
+}
+
+static void unnamed_partitions_are_looked_for_only_where_there_may_be_some(void **state)
+{
+    (void)state;
+    partitions_put(0, 600);
+    assert_asked(MESSAGE(USER_SUSPEND, .user_suspend = {TEXT("cy"), .is_suspended = true}),
+                 COLUMBA_OK);
+    for (unsigned starts = 0; starts < 2; starts++) {
+        watch_complete();
+        survey_finish();
+        assert_int_equal(looked_for_unnamed(0), 0);
+        solo_start();
+    }
+    const struct cell cell = {.column = COLUMN_WIDE_FIRST, .subkey = TEXT("n"), .timestamp = 2};
+    struct message *import =
+        write_of(PARTITION_WIDE, id_of(BEN), packed_of(TABLE_WIDE, TEXT("a"), cell));
+    import->write.is_repair = import->write.is_import = true;
+    assert_peer_asked(import, COLUMBA_OK);
+    for (unsigned starts = 0; starts < 2; starts++) {
+        watch_complete();
+        for (unsigned listings = 0; listings < 2; listings++) {
+            survey_finish();
+            assert_in_range(looked_for_unnamed(1), 600, 2000);
+        }
+        solo_start();
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(a_small_table_costs_the_same_among_many_partitions),
         TEST(names_from_before_the_index_are_listed),
+        TEST(unnamed_partitions_are_looked_for_only_where_there_may_be_some),
         TEST(a_batch_puts_and_deletes_in_one_commit),
         TEST(one_full_row_rejects_the_whole_batch),
         TEST(a_batch_and_a_put_do_not_overfill_a_row_together),
