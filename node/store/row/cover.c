@@ -146,6 +146,12 @@ enum columba_error covers_apply(struct slice covers, struct slice key, struct ar
     return row_merge(TABLE_WIDE, versions, row->size > 0 ? 2 : 1, arena, row);
 }
 
+bool covers_have_changed(struct slice stored, struct slice covered)
+{
+    return row_growth_bytes(covered) < row_growth_bytes(stored) ||
+           truncation_outdates(covered, stored);
+}
+
 /* Two covers that include each other are the same cell, so each counts only itself. */
 enum columba_error covers_reduce(struct arena *arena, struct slice *covers)
 {

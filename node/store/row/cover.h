@@ -48,6 +48,8 @@ bool covers_include(struct slice covers, const struct cover *cover);
  * arena, or is the row itself. Errors are those of row_merge. */
 [[nodiscard]] enum columba_error covers_apply(struct slice covers, struct slice key,
                                               struct arena *arena, struct slice *row);
+/* Whether covers_apply has removed a column of the stored row, or changed one's generation. */
+bool covers_have_changed(struct slice stored, struct slice covered);
 /* After a merge: drops the covers that another one includes. */
 [[nodiscard]] enum columba_error covers_reduce(struct arena *arena, struct slice *covers);
 

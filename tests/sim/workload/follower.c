@@ -6,6 +6,7 @@
 #include "base/hash.h"
 #include "node/core/coordinator/records/record_row.h"
 #include "node/store/engine/sorted_map.h"
+#include "node/store/row/cover.h"
 #include "node/store/row/message_end.h"
 #include "tests/sim/host/host.h"
 #include "tests/sim/workload/actor.h"
@@ -39,6 +40,7 @@ struct follower {
     /* An entry's `pins` is the hash of its record's fields. */
     struct sorted_map copy;
     struct sorted_map scanned;
+    struct engine *engine; /* that is being compared */
 };
 
 static void step(void *context, uint64_t argument);
@@ -80,6 +82,24 @@ static void finding_add(struct follower *follower, const struct record *record, 
                  record_type_find(record->type)->name, owner);
 }
 
+/* A late hint or repair leaves a row that only its cover deletes. */
+static struct slice row_cover(struct follower *follower, struct slice key, struct slice row)
+{
+    uint8_t bytes[KEY_PREFIX_BYTES];
+    struct slice clustering, covers, covered = row;
+    memcpy(bytes, key.data, KEY_PREFIX_BYTES);
+    bytes[KEY_PREFIX_BYTES - 1] = TABLE_COVER;
+    if (row_key_table(key) != TABLE_WIDE || !row_key_clustering(key, &clustering) ||
+        follower->engine->table->get(follower->engine, SPACE_ROWS, TIER_ALL,
+                                     slice_of(bytes, sizeof(bytes)), &follower->arena,
+                                     &covers) != COLUMBA_OK) {
+        return row;
+    }
+    const enum columba_error error = covers_apply(covers, clustering, &follower->arena, &covered);
+    COLUMBA_ASSERT(error == COLUMBA_OK);
+    return covers_have_changed(row, covered) ? covered : row;
+}
+
 static bool row_compare(void *context, struct slice key, struct slice row)
 {
     struct follower *follower = context;
@@ -94,6 +114,7 @@ static bool row_compare(void *context, struct slice key, struct slice row)
         return true;
     }
     struct record expired;
+    row = row_cover(follower, key, row);
     const bool is_converted = record_from_row(key, row, 0, &follower->arena, &record) &&
                               record_from_row(key, row, unix_ms, &follower->arena, &expired);
     COLUMBA_ASSERT(is_converted);
@@ -121,6 +142,7 @@ static void hosts_compare(struct follower *follower)
                                      .context = follower};
     for (uint16_t i = 0; i < (uint16_t)follower->world->plan.node_count; i++) {
         struct engine *engine = follower->world->hosts[i]->engine;
+        follower->engine = engine;
         if (!world_is_lost(follower->world, i)) {
             const enum columba_error error = engine->table->scan(engine, &scan);
             COLUMBA_ASSERT(error == COLUMBA_OK);

@@ -688,7 +688,7 @@ static bool read_query_keep(struct core *core, struct op *op, const struct messa
 {
     struct coordinated_read *read = op->read;
     read->query = *query;
-    read->query.flags &= ~(READ_SHOWS_UNDECIDED | READ_IGNORES_WATERMARKS);
+    read->query.flags &= ~(READ_SHOWS_UNDECIDED | READ_IGNORES_WATERMARKS | READ_AS_SWEPT);
     read->query.topology_version = core->cluster.topology->version;
     read->query.partition_kind = read->partition.kind;
     read->query.partition = read->partition.id;
@@ -713,6 +713,7 @@ static bool read_make(struct core *core, struct op *op, const struct partition *
     }
     op->read->op = op;
     op->read->shows_undecided = (query->flags & READ_SHOWS_UNDECIDED) != 0;
+    op->read->is_as_swept = (query->flags & READ_AS_SWEPT) != 0;
     op->read->partition = *partition;
     list_init(&op->read->awaiting);
     if (!read_query_keep(core, op, query)) {

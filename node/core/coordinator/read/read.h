@@ -30,6 +30,9 @@
 #define READ_SHOWS_UNDECIDED (UINT32_C(1) << 31)
 /* Not sent either: the members' watermarks may be those of one replica alone. */
 #define READ_IGNORES_WATERMARKS (UINT32_C(1) << 30)
+/* Nor this: a cover shows only in the rows whose columns it changes. A sweep writes just those, so
+ * a row's record changes only with an entry in the change stream. */
+#define READ_AS_SWEPT (UINT32_C(1) << 29)
 
 enum read_state { READ_ASKING, READ_ASKING_IN_FULL, READ_REPAIRING, READ_DONE };
 
@@ -75,6 +78,7 @@ struct coordinated_read {
     uint64_t speculate_at_ms;
     op_next *done;
     bool shows_undecided;
+    bool is_as_swept;
     bool was_merged;
     bool differs; /* BY_ACTIVITY, `passes`: the pages are not alike; there is no result but these */
     /* The result. */

@@ -15,6 +15,7 @@ struct covering {
     struct writer out;
     uint32_t row_count;
     enum columba_error error;
+    bool is_as_swept;
 };
 
 static void row_cover(struct covering *covering, struct slice key, struct slice stored)
@@ -22,6 +23,9 @@ static void row_cover(struct covering *covering, struct slice key, struct slice 
     struct packed_row row = {.table = TABLE_WIDE, .clustering = key, .row = stored};
     if (covering->error == COLUMBA_OK) {
         covering->error = covers_apply(covering->covers, key, covering->arena, &row.row);
+    }
+    if (covering->is_as_swept && !covers_have_changed(stored, row.row)) {
+        row.row = stored;
     }
     if (row.row.size > 0) {
         packed_row_write(&covering->out, &row);
@@ -59,8 +63,10 @@ enum columba_error read_rows_cover(struct coordinated_read *read, struct arena *
     if (buffer == nullptr) {
         return ERR_NO_MEMORY;
     }
-    struct covering covering = {
-        .covers = read->covers, .arena = arena, .out = writer_of(buffer, size)};
+    struct covering covering = {.covers = read->covers,
+                                .arena = arena,
+                                .out = writer_of(buffer, size),
+                                .is_as_swept = read->is_as_swept};
     struct reader keys = reader_of(query->keys);
     struct packed_reader reader;
     struct packed_row row;

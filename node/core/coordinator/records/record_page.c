@@ -155,6 +155,7 @@ void record_page_send(struct core *core, struct op *op)
     }
     page->names = page->records + page->fetch.count + 1;
     page->fetch.due_ms = core->now_ms + RECORD_PAGE_PHASE_MS;
+    page->fetch.is_of_records = true;
     page->fetch.visit = row_append;
     page->fetch.done = page_respond;
     row_fetch_run(core, op);

@@ -195,7 +195,8 @@ static uint32_t read_begin(struct core *core, struct op *op, uint32_t first)
                                            .limit_rows = end - first,
                                            .limit_bytes = READ_BYTES_MAX,
                                            .flags =
-                                               partition.kind == PARTITION_USER ? READ_FOLD : 0};
+                                               (partition.kind == PARTITION_USER ? READ_FOLD : 0) |
+                                               (fetch->is_of_records ? READ_AS_SWEPT : 0)};
         read_start(core, part, &partition, &query, fetch->level, read_done);
     }
     return end;

@@ -41,6 +41,7 @@ struct row_fetch {
     struct slots slots;
     enum consistency level;
     bool with_messages;
+    bool is_of_records; /* READ_AS_SWEPT */
     bool with_names;
     uint32_t first;  /* index of the key that was added first */
     uint64_t due_ms; /* after it, a fetch with progress starts no more reads; 0: never */

@@ -9,8 +9,8 @@
 #include "node/store/row/key.h"
 #include "node/store/row/truncation.h"
 
-/* Each further attempt has met another deletion. */
-#define ATTEMPTS_MAX 3U
+/* Each further attempt has met another deletion, and truncations may follow each other closely. */
+#define ATTEMPTS_MAX 6U
 
 /* It is op->request while the rows are read. */
 struct rebase {

@@ -56,9 +56,8 @@ enum columba_error cover_sweep_row(struct core *core, struct slice covers, struc
     const bool is_key = row_key_clustering(key, &stored.clustering);
     COLUMBA_ASSERT(is_key && row_key_table(key) == TABLE_WIDE);
     enum columba_error error = covers_apply(covers, stored.clustering, arena, row);
-    const bool changes = row_growth_bytes(*row) < row_growth_bytes(stored.row) ||
-                         truncation_outdates(*row, stored.row);
-    if (error != COLUMBA_OK || slice_equal(*row, stored.row) || !(changes || is_forced)) {
+    if (error != COLUMBA_OK || slice_equal(*row, stored.row) ||
+        !(is_forced || covers_have_changed(stored.row, *row))) {
         return error;
     }
     struct slice deletion;
