@@ -84,6 +84,20 @@ bool cell_is_dead_by(const struct cell *cell, uint64_t unix_ms)
            (cell->expires_at_ms != 0 && cell->expires_at_ms <= unix_ms);
 }
 
+bool row_has_live_column(struct slice row, uint64_t unix_ms)
+{
+    struct row_reader reader;
+    struct cell cell;
+    const bool is_row = row_reader_init(&reader, row);
+    while (is_row && row_reader_next(&reader, &cell)) {
+        const bool has_expired = cell.expires_at_ms != 0 && cell.expires_at_ms <= unix_ms;
+        if (cell.subkey.size > 0 && !has_expired && !cell_is_dead_by(&cell, unix_ms)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 struct slice purge_fence_make(uint64_t fence, uint8_t buffer[1 + PURGE_CELL_BYTES])
 {
     COLUMBA_ASSERT(fence > 0);

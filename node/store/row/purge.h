@@ -34,6 +34,8 @@ static inline bool cell_can_be_purged(const struct cell *cell)
 
 /* Whether it is such a cell, and was removed or has expired by then. */
 bool cell_is_dead_by(const struct cell *cell, uint64_t unix_ms);
+/* Whether a wide row has a column of any rule that was not removed, and has not expired by then. */
+bool row_has_live_column(struct slice row, uint64_t unix_ms);
 
 /* Whether the fragment adds nothing behind the row's fence. A retry whose cells are there passes.
  */

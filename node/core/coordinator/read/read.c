@@ -7,7 +7,7 @@
 #include "node/core/coordinator/read/read_agreement.h"
 #include "node/core/coordinator/read/read_merge.h"
 #include "node/core/coordinator/read/read_preference.h"
-#include "node/core/coordinator/read/read_rows.h"
+#include "node/core/coordinator/read/read_covers.h"
 #include "node/core/coordinator/read/slow_replicas.h"
 #include "node/core/coordinator/write.h"
 #include "node/core/machine/clock.h"
@@ -43,7 +43,7 @@ static void read_end(struct core *core, struct op *op, enum columba_error error,
     struct coordinated_read *read = op->read;
     COLUMBA_ASSERT(error != COLUMBA_OK || consistency_is_met(&read->plan, received));
     if (error == COLUMBA_OK && read->covers.size > 0) {
-        error = read_rows_cover(read, &core->effects.arena);
+        error = read_covers_apply(read, &core->effects.arena);
     }
     sm_move(&read->state, moves, READ_DONE);
     op_deadline_clear(op);

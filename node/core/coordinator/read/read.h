@@ -83,7 +83,7 @@ struct coordinated_read {
     bool differs; /* BY_ACTIVITY, `passes`: the pages are not alike; there is no result but these */
     /* The result. */
     struct slice packed;
-    struct slice covers; /* of WIDE rows, which have them applied (read_rows.h) */
+    struct slice covers; /* of WIDE rows, which have them applied (read_covers.h) */
     uint32_t row_count;
     uint32_t repaired_rows; /* written to replicas that were behind */
     bool more;

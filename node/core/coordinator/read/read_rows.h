@@ -1,13 +1,8 @@
-/* What a coordinated read (read.h) does for an application's rows. */
+/* A coordinated read (read.h) of a range of an application's rows, which may be dead. */
 #ifndef COLUMBA_NODE_CORE_COORDINATOR_READ_READ_ROWS_H
 #define COLUMBA_NODE_CORE_COORDINATOR_READ_READ_ROWS_H
 
 #include "node/core/coordinator/read/read.h"
-
-/* Applies read->covers (node/store/row/cover.h) to the result, so that no caller needs to know of
- * them. A covered row that was asked for by its key is a tombstone, even if it is not stored. */
-[[nodiscard]] enum columba_error read_rows_cover(struct coordinated_read *read,
-                                                 struct arena *arena);
 
 /* As read_start, for a range of WIDE rows whose result the calls below take. */
 void read_rows_start(struct core *core, struct op *op, const struct partition *partition,

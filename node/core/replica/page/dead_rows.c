@@ -13,23 +13,10 @@ struct clustering dead_rows_first(struct slice from)
     return from.size == 0 ? (struct clustering){.size = 1} : clustering_copy(from);
 }
 
-static bool sets_a_column(struct slice mutation)
-{
-    struct row_reader reader;
-    struct cell cell;
-    const bool is_row = row_reader_init(&reader, mutation);
-    while (is_row && row_reader_next(&reader, &cell)) {
-        if (cell.subkey.size > 0 && !cell_is_dead_by(&cell, 0)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 void dead_rows_note(struct core *core, const struct id *partition, const struct packed_row *row)
 {
     COLUMBA_ASSERT(row->table == TABLE_WIDE && row->clustering.size <= WIDE_KEY_MAX_BYTES);
-    if (!sets_a_column(row->row)) {
+    if (!row_has_live_column(row->row, 0)) {
         return;
     }
     struct row_put *put = &core->row_puts.ring[core->row_puts.count++ % ROW_PUTS_MAX];

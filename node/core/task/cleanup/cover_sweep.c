@@ -6,8 +6,6 @@
 #include "node/core/state.h"
 #include "node/store/row/cover.h"
 
-constexpr uint8_t ENTRY_FORMAT = 1;
-constexpr size_t ENTRY_HEAD_BYTES = 1 + ID_BYTES + sizeof(uint64_t);
 /* Most sweeps take one read, so many must be in flight to keep up with the deletions. */
 constexpr uint32_t RUNNING_MAX = 32;
 constexpr uint32_t RETRY_MS = 1000;
@@ -21,32 +19,6 @@ struct sweep {
     struct slice covers;
     struct clustering next; /* the rows before it are swept */
 };
-
-void cover_sweep_start(struct core *core)
-{
-    core->cover_sweep.has_entries = true;
-}
-
-bool cover_sweep_add(struct core *core, const struct id *partition, struct slice covers,
-                     uint64_t purged_ms)
-{
-    struct cover_sweep *queue = &core->cover_sweep;
-    const size_t size = ENTRY_HEAD_BYTES + covers.size;
-    uint8_t *buffer = effects_allocate(&core->effects, size);
-    if (buffer == nullptr) {
-        return false;
-    }
-    struct writer entry = writer_of(buffer, size);
-    writer_u8(&entry, ENTRY_FORMAT);
-    writer_id(&entry, partition);
-    writer_u64(&entry, purged_ms);
-    writer_bytes(&entry, covers);
-    const struct key_bytes key = local_sequence_key(
-        LOCAL_SWEEP, (core->config.start_count << SEQUENCE_COUNT_BITS) + queue->added++);
-    queue->has_entries = true;
-    queue->batch = core->batch.open;
-    return batch_write(core, EFFECT_PUT, key_slice(&key), writer_done(&entry));
-}
 
 enum columba_error cover_sweep_row(struct core *core, struct slice covers, struct slice key,
                                    bool is_forced, struct slice *row)
@@ -264,7 +236,7 @@ static bool sweep_begin(struct core *core, uint64_t sequence, struct slice entry
     sweep->covers = slice_of(reader.at, reader_left(&reader));
     op->request = sweep;
     core->cover_sweep.running++;
-    if (format != ENTRY_FORMAT || reader.failed || row_growth_bytes(sweep->covers) == 0 ||
+    if (format != COVER_SWEEP_FORMAT || reader.failed || row_growth_bytes(sweep->covers) == 0 ||
         row_check(TABLE_COVER, sweep->covers) != COLUMBA_OK) {
         sweep_end(core, op, true);
         return true;

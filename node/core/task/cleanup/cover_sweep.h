@@ -16,6 +16,8 @@
 
 struct core;
 
+constexpr uint8_t COVER_SWEEP_FORMAT = 1;
+
 struct cover_sweep {
     uint64_t added; /* since the start */
     uint64_t next;  /* the lowest sequence that was not begun */
