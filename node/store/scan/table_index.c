@@ -197,7 +197,7 @@ struct scan_result table_index_scan(struct engine *engine, const struct read_que
 {
     COLUMBA_ASSERT(query->listing == LISTING_OF_TABLES ||
                    query->listing == LISTING_OF_OTHER_TABLES);
-    static_assert(LISTED_BYTES <= KEY_MAX_BYTES, "key_scan_bytes has room for them");
+    static_assert(LISTED_BYTES <= KEY_MAX_BYTES, "they fit into key_scan_bytes");
     struct index_scan scan = {.engine = engine, .query = query, .tier = tier};
     scan.listed = buffer;
     const enum columba_error error =

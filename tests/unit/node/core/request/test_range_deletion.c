@@ -120,7 +120,7 @@ static struct slice greatest(const char *value)
 static struct slice first_value(unsigned row)
 {
     const struct message *answer =
-        ask(MESSAGE(WIDE_READ, .wide_read = {ROWS, key_of(row), behind(key_of(row))}));
+        ask(MESSAGE(WIDE_READ, .wide_read = {ROWS, key_of(row), .to = behind(key_of(row))}));
     assert_int_equal(answer->type, MESSAGE_WIDE_PAGE);
     struct wide_column column = {.value = TEXT("")};
     if (answer->wide_page.row_count > 0) {
@@ -411,8 +411,8 @@ static void the_head_of_a_queue_stays_two_reads_away(void **state)
 
 static void run_tell(unsigned last, uint64_t mark)
 {
-    (void)solo_post(
-        PEER, MESSAGE(DEAD_RUN, .dead_run = {ROWS, key_of(0), key_of(last), solo.unix_ms, mark}));
+    (void)solo_post(PEER, MESSAGE(DEAD_RUN, .dead_run = {ROWS, key_of(0), key_of(last),
+                                                         solo.unix_ms, .mark = mark}));
 }
 
 static void a_run_that_is_told_late_hides_no_put(void **state)
