@@ -10,7 +10,7 @@
 #include "node/core/coordinator/members/members.h"
 #include "node/core/coordinator/members/reader.h"
 #include "node/core/coordinator/members/reading.h"
-#include "node/core/coordinator/read/read.h"
+#include "node/core/coordinator/read/read_one.h"
 #include "node/core/machine/answer.h"
 #include "node/core/request/begin.h"
 #include "node/core/request/table.h"
@@ -73,15 +73,6 @@ static void row_ask(struct core *core, struct op *op, enum table table, const st
                next);
 }
 
-/* Empty: there is none. */
-static struct slice row_found(const struct op *op)
-{
-    struct packed_reader reader;
-    struct packed_row row;
-    packed_reader_init(&reader, op->read->packed);
-    return packed_reader_next(&reader, &row) ? row.row : slice_of(NULL, 0);
-}
-
 static void addition_read(struct core *core, struct op *op)
 {
     struct asked *asked = op->request;
@@ -91,7 +82,7 @@ static void addition_read(struct core *core, struct op *op)
         op_finish(core, op);
         return;
     }
-    if (row_find(row_found(op), COLUMN_CHANGE_RECORD, &cell) &&
+    if (row_find(read_first_row(op), COLUMN_CHANGE_RECORD, &cell) &&
         change_record_decode(cell.value, &record) == COLUMBA_OK && record.kind == ACT_CHANGE_KIND) {
         const struct id actor = id_of_name_beside(&asked->conversation, ID_USER, record.actor);
         asked->added_by = id_equal(&actor, &asked->member) ? slice_of(NULL, 0) : record.actor;
@@ -103,7 +94,7 @@ static void addition_read(struct core *core, struct op *op)
 static void addition_ask(struct core *core, struct op *op)
 {
     struct asked *asked = op->request;
-    const struct member_row member = member_row_read(row_found(op));
+    const struct member_row member = member_row_read(read_first_row(op));
     const struct id act = act_id_of_version(member.act);
     asked->role = member.is_in ? member.role : MEMBER_PLAIN;
     row_ask(core, op, TABLE_CHANGE, &act, addition_read);

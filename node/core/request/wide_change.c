@@ -24,6 +24,7 @@
 
 #include "base/assert.h"
 #include "node/core/coordinator/call_order.h"
+#include "node/core/coordinator/read/read_covers.h"
 #include "node/core/coordinator/read/read_one.h"
 #include "node/core/coordinator/rows/partition_naming.h"
 #include "node/core/coordinator/rows/registers.h"
@@ -534,18 +535,14 @@ static bool repeat_is_in_doubt(const struct change *change)
 static void row_heard(struct core *core, struct op *op)
 {
     struct change *change = op->request;
-    struct packed_reader reader;
-    struct packed_row packed = {.row = slice_of(NULL, 0)};
     struct cell gone;
     if (op->status.error != COLUMBA_OK) {
         change_fail(core, op);
         return;
     }
-    packed_reader_init(&reader, op->read->packed);
-    packed_reader_next(&reader, &packed);
     change->judged_ms = clock_message_ms(core);
     const bool writes = change->asked.columns.size > 0 || change->asked.removal != 0;
-    if (!op_keep(op, packed.row, &change->row)) {
+    if (!op_keep(op, read_first_row(op), &change->row)) {
         change_refuse(core, op, ERR_NO_MEMORY, "");
     } else if (change->was_applied) {
         repeat_finish(core, op);
@@ -647,14 +644,6 @@ void request_wide_change(struct core *core, const struct event *event)
     change_begin(core, event, request, slice_of(NULL, 0));
 }
 
-/* The range from a key to the first one behind it. */
-static bool is_of_one_row(const struct message_wide_read *read)
-{
-    return read->from.size > 0 && read->to.size == read->from.size + 1 &&
-           memcmp(read->from.data, read->to.data, read->from.size) == 0 &&
-           read->to.data[read->from.size] == 0;
-}
-
 void wide_read_serial(struct core *core, const struct event *event)
 {
     const struct message_wide_read *request = &event->request.message->wide_read;
@@ -664,7 +653,7 @@ void wide_read_serial(struct core *core, const struct event *event)
     } else if (!clock_may_stamp(core)) {
         request_reject(core, event, ERR_UNAVAILABLE,
                        "too few nodes are up to confirm this node's clock");
-    } else if (!is_of_one_row(request)) {
+    } else if (!range_is_of_one_key(request->from, request->to)) {
         request_reject(core, event, ERR_INVALID, "a SERIAL read covers one row, not a range");
     } else {
         const struct message_wide_change nothing = {.partition = request->partition,

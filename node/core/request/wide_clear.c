@@ -24,6 +24,7 @@
 #include "node/core/state.h"
 #include "node/store/row/key.h"
 #include "node/store/row/loss.h"
+#include "node/store/row/purge.h"
 #include "node/store/row/row.h"
 #include "node/store/row/truncation.h"
 #include "proto/wide.h"
@@ -60,14 +61,6 @@ static void clearing_answer(struct core *core, struct op *op)
     op_end(core, op);
 }
 
-/* Is there anything to be seen of it? */
-static bool is_there(struct core *core, struct slice row, struct writer scratch)
-{
-    const struct slice all = {0};
-    wide_row_show(row, clock_message_ms(core), all, &scratch);
-    return scratch.at > scratch.begin;
-}
-
 /* The FIRST and GREATEST cells of a row that was written after the request may be newer, and stay.
  */
 static struct slice removal_make(const struct core *core, struct clearing *clearing,
@@ -89,17 +82,16 @@ static bool removals_make(struct core *core, struct op *op, struct slice *out_pa
     const struct coordinated_read *read = op->read;
     size_t room = read->row_count * (size_t)REMOVAL_BYTES + 1;
     uint8_t *bytes = op_allocate(op, room);
-    uint8_t *scratch = effects_allocate(&core->effects, read->packed.size + 1);
     uint8_t buffer[TRUNCATION_ROW_BYTES];
     struct packed_reader reader;
     struct packed_row packed;
-    if (bytes == NULL || scratch == NULL) {
+    if (bytes == NULL) {
         return false;
     }
     struct writer writer = writer_of(bytes, room);
     packed_reader_init(&reader, read->packed);
     while (packed_reader_next(&reader, &packed)) {
-        if (is_there(core, packed.row, writer_of(scratch, read->packed.size + 1))) {
+        if (row_has_live_column(packed.row, clock_message_ms(core))) {
             packed.row = removal_make(core, clearing, packed.row, buffer);
             packed_row_write(&writer, &packed);
         }
@@ -113,8 +105,10 @@ static bool removals_make(struct core *core, struct op *op, struct slice *out_pa
 static bool place_keep(struct op *op, struct clearing *clearing)
 {
     COLUMBA_ASSERT(op->status.error == COLUMBA_OK);
+    const struct slice last = packed_last_key(op->read->packed);
     clearing->page.more = op->read->more;
-    return !op->read->more || op_keep(op, packed_last_key(op->read->packed), &clearing->page.next);
+    COLUMBA_ASSERT(!op->read->more || last.size > 0);
+    return !op->read->more || op_keep(op, last, &clearing->page.next);
 }
 
 static void removals_written(struct core *core, struct op *op)

@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "node/core/coordinator/crowd/recount.h"
 #include "node/core/coordinator/levels.h"
+#include "node/core/coordinator/read/read_one.h"
 #include "node/core/state.h"
 
 #define WORD_BITS 64U
@@ -111,7 +112,7 @@ static void on_message_read(struct core *core, struct op *op)
         recount_finish(core, op);
         return;
     }
-    struct slice row = crowd_message_found(op);
+    struct slice row = read_first_row(op);
     if (crowd_has_ended(&place->key.message, row, clock_message_ms(core))) {
         recount_finish(core, op);
     } else if (op_keep(op, row, &row)) {

@@ -1,8 +1,7 @@
 /*
  * The COVER row, which follows the WIDE rows of a partition and holds its range deletions
  * (docs/internals/design/storage.md). A cover counts as a deletion of every row in its range,
- * whether that row is stored or not. So it needs no merge rule of its own: whoever judges a row
- * first merges that deletion into it.
+ * whether that row is stored or not. Whoever judges a row first merges that deletion into it.
  *
  * Each cover is a cell with the deletion's timestamp, whose sub-key is the range:
  *

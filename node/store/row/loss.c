@@ -79,15 +79,6 @@ uint64_t row_loss_stamp(struct slice stored, struct slice mutation, uint64_t uni
 
 bool row_loss_is_permanent(struct slice stored, struct slice mutation)
 {
-    struct row_reader reader;
-    struct cell cell;
-    if (!row_find(stored, COLUMN_WIDE_GONE, &cell) || !row_reader_init(&reader, mutation)) {
-        return false;
-    }
-    while (row_reader_next(&reader, &cell)) {
-        if (cell.subkey.size > 0 && !cell_is_dead_by(&cell, 0)) {
-            return true;
-        }
-    }
-    return false;
+    struct cell gone;
+    return row_find(stored, COLUMN_WIDE_GONE, &gone) && row_has_live_column(mutation, 0);
 }

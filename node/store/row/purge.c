@@ -91,7 +91,9 @@ bool row_has_live_column(struct slice row, uint64_t unix_ms)
     const bool is_row = row_reader_init(&reader, row);
     while (is_row && row_reader_next(&reader, &cell)) {
         const bool has_expired = cell.expires_at_ms != 0 && cell.expires_at_ms <= unix_ms;
-        if (cell.subkey.size > 0 && !has_expired && !cell_is_dead_by(&cell, unix_ms)) {
+        COLUMBA_ASSERT(!cell_can_be_purged(&cell) || cell.value.size > 0); /* row_check */
+        const bool is_removed = cell_can_be_purged(&cell) && cell.value.data[0] != WIDE_IS_SET;
+        if (cell.subkey.size > 0 && !has_expired && !is_removed) {
             return true;
         }
     }

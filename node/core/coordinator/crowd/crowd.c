@@ -52,15 +52,6 @@ void crowd_message_read(struct core *core, struct op *op, const struct id *conve
     read_start(core, op, &partition, &query, level, next);
 }
 
-struct slice crowd_message_found(const struct op *op)
-{
-    COLUMBA_ASSERT(op->status.error == COLUMBA_OK);
-    struct packed_reader reader;
-    struct packed_row row;
-    packed_reader_init(&reader, op->read->packed);
-    return packed_reader_next(&reader, &row) ? row.row : slice_of(NULL, 0);
-}
-
 bool crowd_has_ended(const struct id *message, struct slice row, uint64_t unix_ms)
 {
     struct row_reader reader;

@@ -39,8 +39,6 @@ bool crowd_takes(struct slice message_row, const struct cell *cell);
 /* Reads the row of the message; `next` is called with op->status. */
 void crowd_message_read(struct core *core, struct op *op, const struct id *conversation,
                         const struct id *message, enum consistency level, op_next *next);
-/* What that found, within the step; empty: no row. */
-struct slice crowd_message_found(const struct op *op);
 /* Is the message deleted, purged, or expired by that time? */
 bool crowd_has_ended(const struct id *message, struct slice row, uint64_t unix_ms);
 /* Advances through a message's row to the user's reaction. Users come in ascending order. */

@@ -12,6 +12,7 @@
 #include "node/core/machine/answer.h"
 #include "node/core/machine/clock.h"
 #include "node/core/state.h"
+#include "node/store/row/purge.h"
 
 /* What a packed row has beside its chunk. */
 #define ROW_ENVELOPE_BYTES 256U
@@ -250,7 +251,7 @@ static void on_report_read(struct core *core, struct op *op)
     }
     struct report_filed *entry = &filing->entries[filing->open_count];
     const struct slice row = read_first_row(op);
-    if (wide_row_is_present(row, clock_message_ms(core))) {
+    if (row_has_live_column(row, clock_message_ms(core))) {
         filing->open_count++;
         entries_check(core, op);
         return;

@@ -40,11 +40,10 @@ static void absent_cover(struct covering *covering, struct reader *keys, struct 
     }
 }
 
-bool read_is_of_one_key(const struct message_read *query)
+bool range_is_of_one_key(struct slice from, struct slice to)
 {
-    const struct slice key = query->begin;
-    return key.size > 0 && query->end.size == key.size + 1 && query->end.data[key.size] == 0 &&
-           memcmp(key.data, query->end.data, key.size) == 0;
+    return from.size > 0 && to.size == from.size + 1 && to.data[from.size] == 0 &&
+           memcmp(from.data, to.data, from.size) == 0;
 }
 
 enum columba_error read_covers_apply(struct coordinated_read *read, struct arena *arena)
@@ -73,7 +72,7 @@ enum columba_error read_covers_apply(struct coordinated_read *read, struct arena
     if (!read->more) {
         absent_cover(&covering, &keys, slice_of(nullptr, 0));
     }
-    if (read->row_count == 0 && read_is_of_one_key(query)) {
+    if (read->row_count == 0 && range_is_of_one_key(query->begin, query->end)) {
         row_cover(&covering, query->begin, slice_of(nullptr, 0));
     }
     COLUMBA_ASSERT(!covering.out.failed);

@@ -4,8 +4,8 @@
 
 #include "node/core/coordinator/read/read.h"
 
-/* Whether its range reaches from a key to the first one behind it. */
-bool read_is_of_one_key(const struct message_read *query);
+/* Whether the range reaches from a key to the first one behind it. */
+bool range_is_of_one_key(struct slice from, struct slice to);
 /* Applies read->covers (node/store/row/cover.h) to the result, so that no caller needs to know of
  * them. A covered row that was asked for by its key is a tombstone, even if it is not stored. */
 [[nodiscard]] enum columba_error read_covers_apply(struct coordinated_read *read,

@@ -11,7 +11,8 @@ void read_rows_start(struct core *core, struct op *op, const struct partition *p
                      struct message_read query, enum consistency level, op_next *done)
 {
     COLUMBA_ASSERT(query.table == TABLE_WIDE);
-    if (core->format >= COVERS_SINCE && query.keys.size == 0 && !read_is_of_one_key(&query)) {
+    if (core->format >= COVERS_SINCE && query.keys.size == 0 &&
+        !range_is_of_one_key(query.begin, query.end)) {
         const bool is_at_one = level == CONSISTENCY_ONE || level == CONSISTENCY_LOCAL_ONE;
         query.flags |= READ_SCANS_ROWS | (is_at_one ? READ_AT_ONE : 0);
         query.unix_ms = clock_message_ms(core);

@@ -3,10 +3,10 @@
 #include "base/assert.h"
 #include "node/core/coordinator/levels.h"
 #include "node/core/coordinator/read/read_one.h"
-#include "node/core/coordinator/rows/wide_row.h"
 #include "node/core/coordinator/rows/wide_store.h"
 #include "node/core/machine/clock.h"
 #include "node/core/state.h"
+#include "node/store/row/purge.h"
 #include "proto/sharing.h"
 
 struct partition file_row_partition(const struct core *core, uint16_t keyspace,
@@ -59,7 +59,7 @@ static void on_hold_read(struct core *core, struct op *op)
     const struct guarded_write *write = op->request;
     if (op->status.error != COLUMBA_OK) {
         write->done(core, op);
-    } else if (wide_row_is_present(read_first_row(op), clock_message_ms(core))) {
+    } else if (row_has_live_column(read_first_row(op), clock_message_ms(core))) {
         op->status = (struct message_status){
             .error = ERR_FORBIDDEN,
             .text = slice_of_text("this file cannot be changed, and only a sweep can remove it")};

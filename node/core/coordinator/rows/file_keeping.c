@@ -8,6 +8,7 @@
 #include "node/core/coordinator/write.h"
 #include "node/core/machine/clock.h"
 #include "node/core/state.h"
+#include "node/store/row/purge.h"
 #include "proto/report.h"
 
 /* More than a file on the nodes has. Its declared size is only the sender's word. */
@@ -91,7 +92,7 @@ static void on_chunk_read(struct core *core, struct op *part)
     }
     struct file_keeping *keeping = op->request;
     const struct slice row = read_first_row(part);
-    if (!wide_row_is_present(row, clock_message_ms(core))) {
+    if (!row_has_live_column(row, clock_message_ms(core))) {
         keeping->is_at_end = true;
         chunk_end(core, part);
         return;

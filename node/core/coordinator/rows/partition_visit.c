@@ -2,12 +2,12 @@
 
 #include "base/assert.h"
 #include "node/core/coordinator/read/read_one.h"
-#include "node/core/coordinator/rows/wide_row.h"
 #include "node/core/coordinator/write.h"
 #include "node/core/machine/clock.h"
 #include "node/core/state.h"
 #include "node/store/row/key.h"
 #include "node/store/row/partition_row.h"
+#include "node/store/row/purge.h"
 #include "node/store/row/truncation.h"
 #include "proto/device_keys.h"
 #include "proto/report.h"
@@ -110,7 +110,7 @@ static bool row_outlasts(struct core *core, struct slice row, struct slice delet
     const struct slice versions[] = {row, deletion};
     struct slice merged;
     return row_merge(TABLE_WIDE, versions, 2, &core->effects.arena, &merged) != COLUMBA_OK ||
-           wide_row_is_present(merged, clock_message_ms(core));
+           row_has_live_column(merged, clock_message_ms(core));
 }
 
 /* A partition that was first written after the truncation has no older cells, and its GREATEST
@@ -130,7 +130,7 @@ static void deletions_write(struct core *core, struct visit *visit,
         const bool may_have_older = stored->since <= stamp;
         const uint64_t generation = truncation_generation(row.row);
         const bool renews = may_have_older && generation != 0 && generation < stamp;
-        if (wide_row_is_present(row.row, clock_message_ms(core))) {
+        if (row_has_live_column(row.row, clock_message_ms(core))) {
             const bool begins_generation =
                 renews || (may_have_older && truncation_needs_generation(row.row));
             const struct slice deletion = truncation_mutation(stamp, begins_generation, buffer);
@@ -265,7 +265,7 @@ static void page_measure(const struct core *core, struct visit *visit)
     packed_reader_init(&reader, visit->packed);
     while (packed_reader_next(&reader, &row)) {
         visit->last = row.clustering;
-        if (wide_row_is_present(row.row, clock_message_ms(core))) {
+        if (row_has_live_column(row.row, clock_message_ms(core))) {
             visit->rows++;
             visit->bytes += row.clustering.size + row.row.size;
         }

@@ -289,11 +289,6 @@ void wide_row_show(struct slice row, uint64_t unix_ms, struct slice names, struc
     }
 }
 
-bool wide_row_is_present(struct slice row, uint64_t unix_ms)
-{
-    return shown_first(row, unix_ms).has_column;
-}
-
 /* ---- conditions ---- */
 
 struct message_wide_write wide_change_write(const struct message_wide_change *change)

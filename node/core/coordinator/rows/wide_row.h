@@ -40,9 +40,6 @@ bool wide_row_meets(struct slice row, uint64_t unix_ms, const struct message_wid
 /* The highest stamp in it, of what is removed too. */
 uint64_t wide_row_newest(struct slice row);
 
-/* Whether the stored row has a column to show at that time. */
-bool wide_row_is_present(struct slice row, uint64_t unix_ms);
-
 /* NULL: rows lie between these keys. */
 const char *wide_range_problem(struct slice from, struct slice to);
 /* [sized]*, at most WIDE_NAMES_MAX. */

@@ -204,8 +204,8 @@ const struct dead_run *dead_runs_ahead(const struct dead_runs *runs, const struc
                                        struct slice end)
 {
     COLUMBA_ASSERT(view->passes != PASSES_NOTHING);
-    COLUMBA_ASSERT(view->kind != RUN_OF_MESSAGES ||
-                   (begin.size % ID_BYTES) + (end.size % ID_BYTES) == 0);
+    COLUMBA_ASSERT(view->kind != RUN_OF_MESSAGES || begin.size == 0 || begin.size == ID_BYTES);
+    COLUMBA_ASSERT(view->kind != RUN_OF_MESSAGES || end.size == 0 || end.size == ID_BYTES);
     const struct dead_runs_place *place = &runs->places[place_number(conversation)];
     const struct dead_run *ahead = NULL;
     if (!id_equal(&place->conversation, conversation)) {

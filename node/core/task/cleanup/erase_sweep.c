@@ -5,6 +5,7 @@
 #include "node/core/coordinator/members/act.h"
 #include "node/core/coordinator/members/version_row.h"
 #include "node/core/coordinator/read/read.h"
+#include "node/core/coordinator/read/read_one.h"
 #include "node/core/coordinator/write.h"
 #include "node/core/state.h"
 #include "node/core/task/cleanup/erasure_mark.h"
@@ -227,9 +228,9 @@ static void marked_message_read(struct core *core, struct op *op)
 {
     const struct step *step = op->request;
     struct slice row;
-    if (op->status.error != COLUMBA_OK || !crowd_owns(TABLE_MESSAGE, crowd_message_found(op))) {
+    if (op->status.error != COLUMBA_OK || !crowd_owns(TABLE_MESSAGE, read_first_row(op))) {
         step_finish(core, op);
-    } else if (op_keep(op, crowd_message_found(op), &row)) {
+    } else if (op_keep(op, read_first_row(op), &row)) {
         crowd_recount(core, op, &step->partition.id, &step->mark, row, step_finish);
     } else {
         step_fail(core, op, ERR_NO_MEMORY);

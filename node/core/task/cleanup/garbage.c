@@ -6,6 +6,7 @@
 #include "base/bytes.h"
 #include "node/core/coordinator/crowd/crowd.h"
 #include "node/core/coordinator/peer_answer.h"
+#include "node/core/coordinator/read/read_one.h"
 #include "node/core/machine/mail.h"
 #include "node/core/machine/partition.h"
 #include "node/core/replica/collect.h"
@@ -160,7 +161,7 @@ static void message_read(struct core *core, struct op *op)
         partition_conversation(&core->cluster, &collect->conversation);
     const bool has_ended =
         op->status.error == COLUMBA_OK &&
-        crowd_has_ended(&message, crowd_message_found(op), core->clock_watch.proved_ms);
+        crowd_has_ended(&message, read_first_row(op), core->clock_watch.proved_ms);
     op_phase_next(op);
     if (!has_ended || !removal_send(core, op, &partition, collect)) {
         message_skip(&core->garbage);
